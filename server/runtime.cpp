@@ -153,7 +153,7 @@ Result<void> Runtime::Impl::run() {
             if (listener.kind != Listener::Kind::kAdmin && listener.why_closed.empty()) numbers.insert(listener.port);
         return numbers;
     };
-    role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, role, ports);
+    role_listener_ = answer_role_queries(io_, config_, process_.problems, role, ports);
     if (!receiver_) on_ready();
     service_manager_.status(!config_.ensemble      ? "standalone"
                             : votes_alone(config_) ? "leading"

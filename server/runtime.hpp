@@ -57,7 +57,7 @@ public:
     /// Call it before run(). `observer` must outlive the runtime.
     virtual void set_observer(RuntimeObserver& observer) = 0;
 
-    /// What the runtime needs of the process around it. All but check_restart and reread run on the core thread.
+    /// What the runtime needs of the process around it. The checks and reread run on other threads.
     struct ProcessContext {
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;         // of the HTTP endpoint; 0: there is none

@@ -1,6 +1,7 @@
 #include "storage/data_dir.hpp"
 
 #include "base/number.hpp"
+#include "base/system/file_call.hpp"
 #include "storage/contents.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/format_file.hpp"
@@ -206,6 +207,7 @@ Result<void> check_unlocked(const Layout& side) {
 
 std::optional<pid_t> lock_holder(const fs::path& root) {
     const auto path = Layout(root).lock();
+    const FileCall call(path);
     const Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!descriptor.valid()) return std::nullopt;
     const auto locked = try_lock(descriptor.get(), path);

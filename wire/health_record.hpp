@@ -41,11 +41,12 @@ enum class WarningKind : std::uint8_t {
     kKeeperFlags,
     kMembers,
     kHistory,
+    kHang,
     kOther,
 };
-inline constexpr std::array<std::string_view, 13> kWarningNames{
+inline constexpr std::array<std::string_view, 14> kWarningNames{
     "disk_full", "disk_space", "memory", "sequence",     "child_list", "certificate", "archive",
-    "damage",    "restart",    "port",   "keeper_flags", "members",    "history"};
+    "damage",    "restart",    "port",   "keeper_flags", "members",    "history",     "hang"};
 static_assert(kWarningNames.size() == static_cast<std::size_t>(WarningKind::kOther));
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);

@@ -1,6 +1,7 @@
 #include "base/system/text_file.hpp"
 
 #include "base/system/descriptor.hpp"
+#include "base/system/file_call.hpp"
 #include "base/text_decoder.hpp"
 
 #include <array>
@@ -11,6 +12,7 @@ namespace zabd {
 
 Result<std::string> read_bytes(const std::filesystem::path& file) {
     constexpr std::size_t kBytesMax = 256 << 20;
+    const FileCall call(file);
     // Not an ifstream, which lacks close-on-exec: a program that another thread starts would get a private key.
     const Descriptor input(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     std::string bytes;

@@ -103,6 +103,14 @@ groups:
         annotations:
           summary: "An fsync of the transaction log has been running for {{ $value }} s on {{ $labels.instance }}"
           runbook_url: docs/operations.md#slow-disk-and-slow-fsync
+      - alert: ZabdFileHangs
+        expr: zabd_warnings{kind="hang"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk or share of {{ $labels.instance }} hangs"
+          description: zabctl status names its key, and the server's log names the file.
+          runbook_url: docs/operations.md#a-disk-or-share-that-hangs
       - alert: ZabdDiskSlow
         expr: rate(zabd_log_sync_seconds_sum[5m]) / rate(zabd_log_sync_seconds_count[5m]) > 0.1
         for: 5m

@@ -3,6 +3,7 @@
 //
 // After Kerberos has established its context, the server offers security layers in a signed message, and the client
 // chooses one in another. Here both name the only one that ZooKeeper has: none.
+#include "base/system/file_call.hpp"
 #include "net/sasl/mechanisms.hpp"
 
 #include <gssapi/gssapi_ext.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <string>
 #include <utility>
 #include <vector>
@@ -167,6 +169,8 @@ private:
         const auto& own = *options_.kerberos;
         const auto replays = replay_cache.empty() ? "" : "file2:" + replay_cache;
         Credential keys;
+        const std::filesystem::path keytab = own.keytab;
+        const FileCall call(keytab);
         if (auto found = acquire(own.principal, GSS_C_ACCEPT,
                                  {{"keytab", own.keytab.c_str()}, {"rcache", replays.c_str()}}, keys);
             !found)
@@ -237,6 +241,8 @@ std::unique_ptr<Exchange> kerberos_server(const ServerOptions& options) {
 }
 
 Result<void> check_keytab(const Kerberos& own) {
+    const std::filesystem::path keytab = own.keytab;
+    const FileCall call(keytab);
     Credential keys;
     return acquire(own.principal, GSS_C_ACCEPT, {{"keytab", own.keytab.c_str()}}, keys);
 }

@@ -1,6 +1,7 @@
 #include "net/tls/endpoint.hpp"
 
 #include "base/assert.hpp"
+#include "base/system/background_call.hpp"
 #include "net/tls/context.hpp"
 #include "net/tls/first_byte.hpp"
 #include "net/tls/handshake_queue.hpp"
@@ -35,6 +36,23 @@ using std::chrono::system_clock;
 
 constexpr std::chrono::days kExpiresSoon{14};
 constexpr std::chrono::days kWarnEvery{1};
+constexpr std::chrono::milliseconds kReloadPoll{10};
+
+struct Reloaded {
+    std::string fingerprint;
+    Result<std::shared_ptr<const Context>> context{};  // nullptr: the files have not changed
+};
+
+Reloaded reload_if_changed(const Options& options, const std::shared_ptr<TicketKeys>& keys, const Purpose& purpose,
+                           const Reloaded& current) {
+    Reloaded next{.fingerprint = fingerprint_of_files(options)};
+    if (next.fingerprint == current.fingerprint) return next;
+    next.context = Context::open(options, {.keys = keys});
+    if (!next.context) return next;
+    if (const auto flaw = new_flaw(self_test(**current.context, purpose), self_test(**next.context, purpose)))
+        next.context = failure(ErrorKind::kBadConfig, flaw->text);
+    return next;
+}
 
 /// A thread with an event loop.
 class LoopThread {
@@ -195,22 +213,31 @@ private:
         reload_timer_->expires_after(options_.reload_interval);
         reload_timer_->async_wait([this](const error_code& error) {
             if (error) return;
-            if (options_.tls.reloads) reload_if_changed();
-            schedule_reload();
+            if (options_.tls.reloads && !reload_) begin_reload();
+            await_reload();
         });
     }
 
-    [[nodiscard]] Result<std::shared_ptr<const Context>> open_tested() const {
-        auto context = ZABD_TRY(Context::open(options_.tls, {.keys = ticket_keys_}));
-        const auto flaw = new_flaw(self_test(*context_, purpose_), self_test(*context, purpose_));
-        if (flaw) return failure(ErrorKind::kBadConfig, flaw->text);
-        return context;
+    /// Handshakes go on meanwhile, even if the disk of the files hangs.
+    void begin_reload() {
+        reload_.emplace(
+            [tls = options_.tls, keys = ticket_keys_, purpose = purpose_, current = Reloaded{fingerprint_, context_}] {
+                return reload_if_changed(tls, keys, purpose, current);
+            });
     }
 
-    void reload_if_changed() {
-        const auto fingerprint = fingerprint_of_files(options_.tls);
+    void await_reload() {
+        if (reload_ && reload_->done()) use(std::exchange(reload_, std::nullopt)->result());
+        if (!reload_ || reload_->age() > options_.reload_interval) return schedule_reload();
+        reload_timer_->expires_after(kReloadPoll);
+        reload_timer_->async_wait([this](const error_code& error) {
+            if (!error) await_reload();
+        });
+    }
+
+    void use(const Reloaded& reloaded) {
+        const auto& [fingerprint, context] = reloaded;
         if (fingerprint == fingerprint_) return;
-        auto context = open_tested();
         if (!context) {  // the files may be half written or not valid yet: retry, but warn only once
             if (std::exchange(fingerprint_refused_, fingerprint) != fingerprint)
                 options_.on_warning("new certificates are not used: " + context.error().where);
@@ -219,7 +246,7 @@ private:
         fingerprint_ = fingerprint;
         warned_ = {};
         const std::lock_guard lock(mutex_);
-        context_ = std::move(*context);
+        context_ = *context;
     }
 
     void warn_of_expiry() {
@@ -244,6 +271,7 @@ private:
     Purpose purpose_;
     std::string fingerprint_;
     std::string fingerprint_refused_;
+    std::optional<BackgroundCall<Reloaded>> reload_;
     std::chrono::sys_seconds warned_{};
 
     std::list<LoopThread> workers_;

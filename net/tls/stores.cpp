@@ -1,5 +1,6 @@
 #include "net/tls/stores.hpp"
 
+#include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
 #include "net/tls/certificate.hpp"
 #include "net/tls/store_contents.hpp"
@@ -32,6 +33,7 @@ Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
 }
 
 bool is_directory_store(const Store& store) {
+    const FileCall call(store.location);
     std::error_code ignored;
     return fs::is_directory(store.location, ignored);
 }
@@ -121,6 +123,7 @@ Result<Trusted> load_trusted(const Store& store) {
 std::string fingerprint_of(const Store& store) {
     std::string state;
     for (const auto& file : files_of(store)) {
+        const FileCall call(file);
         struct stat found{};
         if (::stat(file.c_str(), &found) != 0) continue;
         for (const auto part : {static_cast<std::int64_t>(found.st_ino), static_cast<std::int64_t>(found.st_size),

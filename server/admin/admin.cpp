@@ -5,6 +5,7 @@
 #include "server/admin/access.hpp"
 #include "server/admin/audit/audit_log.hpp"
 #include "server/admin/caller_sessions.hpp"
+#include "server/admin/disk_facts.hpp"
 #include "server/admin/dispatch.hpp"
 #include "server/admin/local_token.hpp"
 #include "server/admin/member_queries.hpp"
@@ -67,9 +68,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
           slow_requests(config.layout().file(storage::SideFile::kSlowRequests), disk_jobs),
           sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
-          services{io,     config,   queries,       runtime.data(), sessions,     ports.capacity(),
-                   gate,   *watches, role_waiters,  sampler,        role_changes, slow_requests,
-                   stages, *audit,   member_queries},
+          services{io,     config,   queries,        runtime.data(), sessions,     ports.capacity(),
+                   gate,   *watches, role_waiters,   sampler,        role_changes, slow_requests,
+                   stages, *audit,   member_queries, disks},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -258,6 +259,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     Sampler sampler;
     RoleChanges role_changes;
     MemberQueries member_queries;
+    DiskFactsReader disks{config};
     Services services;
     WantedMembers wanted_members{services};
     Router router;

@@ -3,16 +3,19 @@
 // - The server is live if the core thread answers within kAnswerMax. A server without a quorum is live too, because a
 //   restart would not help.
 // - The server is ready if the health record says that it accepts writes and its disk is not full. An exhausted memory
-//   budget does not fail the check, because clients must be able to connect and delete nodes.
+//   budget does not fail the check, because clients must be able to connect and delete nodes. Nor does a file
+//   that hangs, until writes stall: the answer only names it.
 #include "client/as_value.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
+#include "server/system/hung_files.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <chrono>
@@ -105,8 +108,10 @@ Check serving_check(const wire::HealthRecord& record) {
     return {.name = "serving", .ok = true, .reason = "the server answers clients"};
 }
 
-Check disk_check(const wire::HealthRecord& record) {
+Check disk_check(const wire::HealthRecord& record, const server::Config& config) {
     const auto* full = record.warning(wire::WarningKind::kDiskFull);
+    if (const auto hangs = server::hang_warnings(config); !full && !hangs.empty())
+        return {.name = "disk", .ok = true, .reason = fmt::format("{}", fmt::join(hangs, "; "))};
     return {.name = "disk",
             .ok = full == nullptr,
             .reason = full ? full->text : "log and checkpoint have enough free disk space"};
@@ -119,11 +124,11 @@ awaitable<http::Response> live(std::shared_ptr<Probe> probe) {
     co_return health_reply(checks);
 }
 
-awaitable<http::Response> ready(std::shared_ptr<Probe> probe) {
+awaitable<http::Response> ready(std::shared_ptr<Probe> probe, const server::Config& config) {
     auto task = probe->check();
     const auto record = co_await std::move(task);
     std::vector<Check> checks{answers_check(record)};
-    if (record) checks.insert(checks.end(), {serving_check(*record), disk_check(*record)});
+    if (record) checks.insert(checks.end(), {serving_check(*record), disk_check(*record, config)});
     co_return health_reply(checks);
 }
 
@@ -132,7 +137,7 @@ awaitable<http::Response> ready(std::shared_ptr<Probe> probe) {
 void add_health_routes(Router& router, Services& services) {
     auto probe = std::make_shared<Probe>(services);
     router.add_probe("/livez", [probe](const Call&) { return live(probe); });
-    router.add_probe("/readyz", [probe](const Call&) { return ready(probe); });
+    router.add_probe("/readyz", [probe, &services](const Call&) { return ready(probe, services.config); });
 }
 
 }  // namespace zabd::admin

@@ -13,7 +13,7 @@ namespace zabd::admin {
 
 /// Writes the file on the thread of `jobs`.
 boost::asio::awaitable<void> record_backup(DataJobs& jobs, std::filesystem::path data_dir);
-/// 0: none is known.
+/// Reads the file on the calling thread. 0: none is known.
 [[nodiscard]] WallTime last_backup(const std::filesystem::path& data_dir);
 
 }  // namespace zabd::admin

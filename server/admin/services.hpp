@@ -21,6 +21,7 @@ namespace zabd::admin {
 
 class AuditLog;         // audit_log.hpp
 class CallerSessions;   // caller_sessions.hpp
+class DiskFactsReader;  // disk_facts.hpp
 class MemberQueries;    // member_queries.hpp
 class RoleChanges;      // role_changes.hpp
 class Sampler;          // sampler.hpp
@@ -46,6 +47,7 @@ struct Services {
     StageHistograms& stages;
     AuditLog& audit;
     MemberQueries& members;
+    DiskFactsReader& disks;
     std::map<std::string, const tls::Endpoint*> https{};  // by the kind of port
 };
 

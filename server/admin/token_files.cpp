@@ -1,5 +1,6 @@
 #include "server/admin/token_files.hpp"
 
+#include "base/system/file_call.hpp"
 #include "server/system/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -10,14 +11,22 @@
 #include <utility>
 
 namespace zabd::admin {
+namespace {
+
+bool is_pipe(const std::filesystem::path& file) {
+    const FileCall call(file);
+    std::error_code ignored;
+    return std::filesystem::is_other(file, ignored);
+}
+
+}  // namespace
 
 TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change)
     : io_(io), config_(config), on_change_(std::move(on_change)), timer_(io) {
     using server::AdminConfig;
     for (const auto role : {&AdminConfig::operators, &AdminConfig::readers, &AdminConfig::applications}) {
         const auto& path = (config.*role).token_file;
-        std::error_code ignored;
-        if (!path.empty() && !std::filesystem::is_other(path, ignored)) files_.push_back({role, path});  // not a pipe
+        if (!path.empty()) files_.push_back({role, path});
     }
 }
 
@@ -25,6 +34,7 @@ TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config,
 void TokenFiles::start() {
     if (files_.empty()) return;
     reader_.post([this, files = files_]() mutable {
+        std::erase_if(files, [](const File& file) { return is_pipe(file.path); });
         for (auto& file : files) file.tokens = server::read_token_file(file.path);
         boost::asio::post(io_, [this, files = std::move(files)] {
             use(files);

@@ -1,6 +1,7 @@
 #include "server/config/dynamic_files.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/key_values.hpp"
@@ -79,6 +80,7 @@ Result<EnsembleLines> read_dynamic_file(const fs::path& file) {
 }
 
 Result<EnsembleLines> read_wanted_members(const fs::path& file) {
+    const FileCall call(file);
     if (std::error_code error; !exists(file, error) && !error) return {};
     auto lines = ZABD_TRY(read_dynamic_file(file));
     if (!lines.voters().empty() && lines.groups.empty() && lines.weights.empty()) return lines;

@@ -5,6 +5,7 @@
 #include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "base/suggestions.hpp"
+#include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/mistakes.hpp"
 #include "storage/layout.hpp"
@@ -150,6 +151,8 @@ KeyValue as_path(std::filesystem::path& field, const char* remedy) {
 
 KeyValue as_data_directory(std::filesystem::path& field, const char* remedy) {
     return as_path(field, remedy).checked_by([](std::string_view value) {
+        const std::filesystem::path directory = value;
+        const FileCall call(directory);
         if (const auto meant = data_directory_meant(value))
             return error(fmt::format("does not exist, but {} has data", printable(meant->string())));
         std::error_code ignored;

@@ -448,10 +448,9 @@ void add_backup_keys(KeyTable& keys, Config& config) {
              "rate limit for backups, snapshots and base backups; 0: no limit");
     keys.add("zabd.archive.store", as_text(backup.archive_store).checked_by(check_archive_store),
              "[bucket](backup.md#buckets) of the archive for point-in-time recovery, such as `s3://bucket/zk`");
-    keys.add(
-        "zabd.archive.environmentFile",
-        as_path(backup.archive_environment_file, "Write a file or remove the line").checked_by(check_environment_file),
-        "`NAME=value` lines with the credentials of the store or the command; read at each use");
+    keys.add("zabd.archive.environmentFile",
+             as_path(backup.archive_environment_file, "Write a file or remove the line"),
+             "`NAME=value` lines with the credentials of the store or the command; read at each use");
     keys.add(
         "zabd.archive.directory",
         as_path(backup.archive_directory, "Write a directory or remove the line").checked_by(check_archive_directory),

@@ -10,11 +10,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
-#include <cerrno>
 #include <sstream>
 
 namespace zabd::server {
@@ -294,20 +292,10 @@ KeyOutcome check_archive_store(std::string_view value) {
     return address ? accepted() : with_secret_value(error(address.error().where));
 }
 
-KeyOutcome check_environment_file(std::string_view value) {
-    const auto variables = backup::environment_with(value);
-    return variables ? accepted() : warning("cannot be used, so nothing is archived: " + variables.error().where);
-}
-
 KeyOutcome check_archive_directory(std::string_view value) {
     if (backup::RemoteAddress::is_meant(std::string(value)))
         return with_secret_value(warning("is not a directory. For a bucket, set zabd.archive.store instead"));
-    const std::filesystem::path directory{value};
-    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
-        return warning("is not a directory. Nothing is archived until you create or mount it");
-    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return accepted();
-    return warning(errno == EROFS ? "is read-only. Mount it for writing, and under systemd add it to ReadWritePaths"
-                                  : "is not writable. The server's user must own it, with the same uid on all members");
+    return accepted();  // optional_files.hpp checks the directory itself
 }
 
 KeyOutcome check_archive_command(std::string_view value) {

@@ -38,7 +38,6 @@ namespace zabd::server {
 [[nodiscard]] KeyOutcome check_network(std::string_view value);
 [[nodiscard]] KeyOutcome check_subject(std::string_view value);
 [[nodiscard]] KeyOutcome check_archive_store(std::string_view value);
-[[nodiscard]] KeyOutcome check_environment_file(std::string_view value);
 [[nodiscard]] KeyOutcome check_archive_directory(std::string_view value);
 [[nodiscard]] KeyOutcome check_archive_command(std::string_view value);
 

@@ -1,6 +1,7 @@
 #include "server/config/tls_checks.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
 #include "net/sasl/jaas.hpp"
 #include "net/tls/endpoint.hpp"
@@ -29,7 +30,8 @@ KeyOutcome unknown_tls_key() {
 
 KeyOutcome set_password_file(tls::Store& store, std::string_view file) {
     if (file.empty()) return accepted();
-    if (!std::ifstream(std::string(file))) return warning("cannot be read");
+    const std::filesystem::path path = file;
+    if (const FileCall call(path); !std::ifstream(path)) return warning("cannot be read");
     store.password_file = file;
     return accepted();
 }

@@ -1,5 +1,6 @@
 #include "server/ensemble/dynamic_config_writer.hpp"
 
+#include "base/system/file_call.hpp"
 #include "net/listening_sockets.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
@@ -45,7 +46,10 @@ void DynamicConfigWriter::write_with_retries(const Config& config, const Ensembl
 }
 
 Result<void> DynamicConfigWriter::write_now(const Config& config, const EnsembleLines& lines) {
-    auto written = write_config_files(config, lines);
+    auto written = [&] {
+        const FileCall call(config.file);
+        return write_config_files(config, lines);
+    }();
     if (written || written.error().code == ErrorKind::kNoSpace) return written;
     const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
     if (!instead && instead.error().code == ErrorKind::kNoSpace) return std::unexpected(instead.error());

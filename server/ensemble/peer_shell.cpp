@@ -179,7 +179,7 @@ void PeerShell::execute(const core::StreamSnapshot& output) {
 
 void PeerShell::snapshot_opened(LinkId link, std::unique_ptr<storage::SnapshotSource> source) {
     const auto snapshot = snapshots_.find(link);
-    if (snapshot == snapshots_.end()) return;
+    if (snapshot == snapshots_.end()) return close_snapshot(std::move(source));
     if (source) {
         const auto zxid = source->zxid();
         snapshot->second.source = std::move(source);
@@ -201,7 +201,13 @@ void PeerShell::drop_snapshot(LinkId link) {
         reader->stop();
         readers_stopping_.push_back(std::move(reader));
     }
+    close_snapshot(std::move(snapshot->second.source));
     snapshots_.erase(snapshot);
+}
+
+/// On a reader's thread, because closing touches the checkpoint's files.
+void PeerShell::close_snapshot(std::unique_ptr<storage::SnapshotSource> source) {
+    if (source) readers_stopping_.emplace_back(std::make_unique<SnapshotReader>(std::move(source), [] {}))->stop();
 }
 
 void PeerShell::snapshot_streamed(LinkId link) {

@@ -94,6 +94,7 @@ private:
         std::unique_ptr<SnapshotReader> reader;
     };
     void snapshot_opened(LinkId link, std::unique_ptr<storage::SnapshotSource> source);
+    void close_snapshot(std::unique_ptr<storage::SnapshotSource> source);
     void snapshot_streamed(LinkId link);
     void drop_snapshot(LinkId link);
 

@@ -2,6 +2,7 @@
 
 #include "base/arguments.hpp"
 #include "base/properties.hpp"
+#include "base/system/file_call.hpp"
 #include "base/text.hpp"
 #include "storage/data_dir.hpp"
 
@@ -77,7 +78,9 @@ Result<pid_t> spawn_successor(std::vector<std::string> arguments) {
 
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+    // This thread waits for the child until its exec, and closing a file can hang. So the exec closes them.
+    if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0)  // before Linux 5.11
+        ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
     pid_t process = 0;
     const int error = ::posix_spawnp(&process, pointers.front(), &actions, nullptr, pointers.data(),
                                      environment_of_successor().data());
@@ -96,16 +99,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int kSymbolicLinksMax = 40;
-
-/// Reads only dataDir, which no flag of a script can set. Empty: the key is missing, which the full parse will report.
-fs::path data_dir_in(const fs::path& file) {
-    std::ostringstream text;
-    text << std::ifstream(file).rdbuf();
-    fs::path last;
-    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
-        if (property.key == "dataDir") last = property.value;
-    return last;
-}
 
 /// The first file or directory on the way to `path` that another user than root and `user` can change. Empty: there is
 /// none.
@@ -147,6 +140,16 @@ bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
 }
 
 }  // namespace
+
+fs::path data_dir_in(const fs::path& file) {
+    const FileCall call(file);
+    std::ostringstream text;
+    text << std::ifstream(file).rdbuf();
+    fs::path last;
+    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+        if (property.key == "dataDir") last = property.value;
+    return last;
+}
 
 Result<void> become_script_user(const fs::path& file, const Overrides& overrides, Scripts scripts, bool serves) {
     auto paths = scripts_to_run(file, scripts);

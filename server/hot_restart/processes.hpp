@@ -28,6 +28,9 @@ Result<void> become_user_of(pid_t process);
 ///  - As root, becomes the user of the server in `data_dir`, so that this user can open the files later.
 Result<void> prepare_successor(const std::filesystem::path& data_dir);
 
+/// Reads only dataDir, which no flag of a script can set. Empty: the key is missing, which the full parse will report.
+[[nodiscard]] std::filesystem::path data_dir_in(const std::filesystem::path& file);
+
 /// Keeps root's hot restart, --check and --status from running scripts that the service's user may have written.
 ///
 /// The scripts beside zoo.cfg run while the configuration is read, and may run any other file. So root becomes the

@@ -1,10 +1,15 @@
 #include "server/hot_restart/shell.hpp"
 
+#include "base/system/file_call.hpp"
+#include "server/hot_restart/protocol.hpp"
 #include "server/system/server_log.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::server::hot_restart {
+
+constexpr milliseconds kReopeningCheckUsual{2};  // without TLS and Kerberos. A slower check ends in a later batch
 
 bool HotRestartShell::serves() const {
     const auto status = core_.inspect().status();
@@ -16,6 +21,8 @@ void HotRestartShell::cancel() {
     ended_ = true;
     if (preload_) preload_->cancel();
     preload_.reset();
+    if (candidate_) candidate_->successor.refuse("it was told to stop");
+    candidate_.reset();
     if (sender_) sender_->cancel();
     sender_.reset();
 }
@@ -32,7 +39,7 @@ std::string HotRestartShell::why_not_now(const std::string& objection) const {
 
 std::string HotRestartShell::why_busy(const Successor& successor) const {
     if (ended_) return "it is stopping";
-    if (sender_ || (preload_ && preload_->process() != successor.process()))
+    if (is_sending() || (preload_ && preload_->process() != successor.process()))
         return "another hot restart is in progress";
     return "";
 }
@@ -65,8 +72,19 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
                                      const std::function<Result<void>()>& check_reopening, RuntimeObserver* http) {
     advance_preload(objection);
     if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why);
-    if (const auto could = check_reopening(); !could)
-        return successor.refuse("it could not resume if this process failed: " + could.error().where);
+    candidate_.emplace(Candidate{std::move(successor), BackgroundCall<Result<void>>(check_reopening), http});
+    (void)candidate_->reopening.done_within(kReopeningCheckUsual);
+    advance_candidate();
+}
+
+void HotRestartShell::advance_candidate() {
+    if (!candidate_) return;
+    const bool checked = candidate_->reopening.done();
+    const auto wait_max = std::min<milliseconds>(FileCall::kHangsAfter, step_timeout(config_));
+    if (!checked && candidate_->reopening.age() < wait_max) return;
+    auto [successor, reopening, http] = *std::exchange(candidate_, std::nullopt);
+    const auto could = checked ? reopening.result() : failure(ErrorKind::kIo, "its certificates or its keytab hang");
+    if (!could) return successor.refuse("it could not resume if this process failed: " + could.error().where);
     log_info("process={} requests a hot restart", successor.process());
     sender_.emplace(std::move(successor), has_preload(), config_, core_, server_, http);
     feed_.submit(core::FlushImages{});
@@ -76,6 +94,7 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
 
 bool HotRestartShell::advance(const std::string& objection) {
     advance_preload(objection);
+    advance_candidate();
     if (!sender_ || ended_) return false;
     const auto checkpointed = storage_.checkpoint_corruption().empty() ? storage_.zxid_checkpointed() : kZxidUnknown;
     const bool had_paused = sender_->has_paused();

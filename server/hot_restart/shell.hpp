@@ -7,6 +7,7 @@
 // Threads   the core thread only.
 #pragma once
 
+#include "base/system/background_call.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/hot_restart/preload_lease.hpp"
 #include "server/hot_restart/sender.hpp"
@@ -26,7 +27,8 @@ public:
 
     /// False: the preload is denied, and the new process has been sent the reason.
     [[nodiscard]] bool begin_preload(Successor successor, const std::string& objection);
-    /// `check_reopening`: whether this process could open everything again if the new one fails.
+    /// `check_reopening`: whether this process could open everything again if the new one fails. It reads files,
+    /// so it runs on another thread, and must own all that it uses.
     void begin_handover(Successor successor, const std::string& objection,
                         const std::function<Result<void>()>& check_reopening, RuntimeObserver* http);
     /// Call it after each batch of the core while a preload or a handover is in progress. True: the requests are
@@ -35,7 +37,7 @@ public:
 
     /// Whether this server listens for clients and accepts their writes.
     [[nodiscard]] bool serves() const;
-    [[nodiscard]] bool is_sending() const { return sender_.has_value(); }
+    [[nodiscard]] bool is_sending() const { return sender_ || candidate_; }
     [[nodiscard]] bool has_preload() const { return preload_.has_value(); }
 
     /// The server stops: no step follows, and successors are refused.
@@ -44,10 +46,18 @@ public:
     [[nodiscard]] std::optional<OutgoingHandover> finish();
 
 private:
+    /// A new process that waits for the check of reopening.
+    struct Candidate {
+        Successor successor;
+        BackgroundCall<Result<void>> reopening;
+        RuntimeObserver* http;
+    };
+
     // An empty text means that there is no such reason.
     [[nodiscard]] std::string why_busy(const Successor& successor) const;
     [[nodiscard]] std::string why_not_now(const std::string& objection) const;
     void advance_preload(const std::string& objection);
+    void advance_candidate();
 
     const Config& config_;
     const core::Core& core_;
@@ -56,6 +66,7 @@ private:
     StorageShell& storage_;
     MemoryShell& memory_;
     std::optional<PreloadLease> preload_;
+    std::optional<Candidate> candidate_;
     std::optional<HotRestartSender> sender_;
     bool ended_ = false;
 };

@@ -1,8 +1,10 @@
 #include "server/monitor/health_shell.hpp"
 
+#include "base/system/file_call.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/member_warnings.hpp"
+#include "server/system/hung_files.hpp"
 #include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
@@ -17,6 +19,9 @@ namespace zabd::server {
 namespace {
 
 using HealthWarnings = std::vector<wire::HealthRecord::Warning>;
+
+/// By then, a call that hangs within the check has been noticed, and names its file.
+constexpr auto kCheckOverdue = FileCall::kHangsAfter + std::chrono::seconds(1);
 
 void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
     constexpr std::chrono::days kNotice{14};
@@ -48,6 +53,7 @@ void warn_of_archive(HealthWarnings& warnings, const ArchiveStats& archive, Mill
 void warn_of_space(HealthWarnings& warnings, std::string_view key, const std::filesystem::path& directory,
                    std::uint64_t needed_bytes) {
     constexpr std::uint64_t kPlentyBytes = std::uint64_t{2} << 30;
+    const FileCall call(directory);
     std::error_code error;
     const auto space = std::filesystem::space(directory, error);
     if (error || space.available >= std::max(needed_bytes, std::min<std::uint64_t>(space.capacity / 10, kPlentyBytes)))
@@ -104,10 +110,8 @@ Result<Config> reread_safely(const Reread& reread) try { return reread(); } catc
 }  // namespace
 
 void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max) {
-    collect_check();
-    const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
-    if (!fresh && !running_.valid() && restart_check_) begin_check(stats);
-    record.checking = running_.valid();
+    for (auto* check : {&data_space_, &log_space_, &restart_}) check->collect();
+    if (restart_check_) begin_checks(stats, age_max);
     record.plaintext_too = config_.serves_tls() && exposes_plain_port(config_);
     record.declared_members = !config_.wanted_members_file.empty();
 
@@ -117,21 +121,33 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (stats.archive) warn_of_archive(warnings, *stats.archive, config_.backup.log_interval);
     if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
-    if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
+    add_file_warnings(record);
     warn_of_plaintext(warnings, config_, stats);
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
 }
 
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
-void HealthShell::begin_check(const ServerStats& stats) {
-    const auto check = [could_restart = restart_check_, reread = reread_, config = config_,
-                        objection = stats.wanted_members_objection, data_bytes = stats.checkpoint.size_bytes,
-                        log_bytes = 2 * config_.log.segment_bytes] {
-        const auto &data = config.data_dir, &log = config.log_dir;
+void HealthShell::begin_checks(const ServerStats& stats, Millis age_max) {
+    const auto check_space = [age_max](Check& check, const char* key, const std::filesystem::path& directory,
+                                       std::uint64_t needed_bytes) {
+        if (!check.is_due(age_max)) return;
+        check.running.emplace([key, directory, needed_bytes] {
+            Files files;
+            warn_of_space(files.warnings, key, directory, needed_bytes);
+            files.checked_at = std::chrono::steady_clock::now();
+            return files;
+        });
+    };
+    const auto &data = config_.data_dir, &log = config_.log_dir;
+    const auto log_bytes = 2 * config_.log.segment_bytes;
+    check_space(data_space_, "dataDir", data, stats.checkpoint.size_bytes + (data == log ? log_bytes : 0));
+    if (data != log) check_space(log_space_, "dataLogDir", log, log_bytes);
+
+    if (!restart_.is_due(age_max)) return;
+    restart_.running.emplace([could_restart = restart_check_, reread = reread_, config = config_,
+                              objection = stats.wanted_members_objection] {
         Files files;
-        warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
-        if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);
         const auto next = reread_safely(reread);
         if (const auto able = next ? could_restart(*next) : std::unexpected(next.error()); !able) {
             files.restart_error = able.error().where;
@@ -141,25 +157,40 @@ void HealthShell::begin_check(const ServerStats& stats) {
         warn_of_member_files(files.warnings, config, next, objection);
         files.checked_at = std::chrono::steady_clock::now();
         return files;
-    };
-    try {
-        running_ = std::async(std::launch::async, check);
-    } catch (const std::system_error& error) {
-        log_debug("no thread to check the files: {}", error.what());
-    }
+    });
 }
 
-void HealthShell::collect_check() {
-    if (!running_.valid() || running_.wait_for(Millis(0)) != std::future_status::ready) return;
-    auto files = running_.get();
-    if (!files.restart_error.empty() && (!files_ || files_->restart_error != files.restart_error))
+/// While a check hangs, a caller gains nothing by asking again.
+void HealthShell::add_file_warnings(wire::HealthRecord& record) const {
+    bool overdue = false;
+    for (const auto* check : {&data_space_, &log_space_, &restart_}) {
+        record.warnings.insert(record.warnings.end(), check->last.warnings.begin(), check->last.warnings.end());
+        if (!check->running) continue;
+        const bool late = check->running->age() > kCheckOverdue;
+        overdue = overdue || late;
+        record.checking = record.checking || !late;
+    }
+    auto hangs = hang_warnings(config_);
+    if (hangs.empty() && overdue)
+        hangs.emplace_back("the check of its configuration does not end. Check its disks, shares and name servers");
+    for (auto& text : hangs) record.warnings.push_back({wire::WarningKind::kHang, std::move(text)});
+}
+
+void HealthShell::Check::collect() {
+    if (!running || !running->done()) return;
+    auto files = std::exchange(running, std::nullopt)->result();
+    if (!files.restart_error.empty() && last.restart_error != files.restart_error)
         log_warning("a restart now would report: {}", files.restart_error);
-    files_ = std::move(files);
+    last = std::move(files);
+}
+
+bool HealthShell::Check::is_due(Millis age_max) const {
+    return !running && (!last.checked_at || std::chrono::steady_clock::now() - *last.checked_at > age_max);
 }
 
 void HealthShell::stop() {
     restart_check_ = nullptr;
-    if (running_.valid()) running_.wait_for(std::chrono::seconds(1));
+    if (const auto& check = restart_.running) (void)check->done_within(check->age() + std::chrono::seconds(1));
 }
 
 }  // namespace zabd::server

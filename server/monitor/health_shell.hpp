@@ -1,13 +1,15 @@
 // Completes the core's health record with the warnings that need files, sockets or a date: certificates, the archive,
-// free disk space, closed ports, server lines that are not in force, and whether the server could restart now.
+// free disk space, closed ports, files that hang, server lines that are not in force, and whether the server could
+// restart now.
 //
-// Files are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait: it
-// has the last results, and says that a check is running.
+// Files are checked on other threads, and only when somebody asks for the record. The answer does not wait: it
+// has the last results, and says that a check is running. A check that hangs holds up no other one.
 //
-// Threads   the core thread only. The destructor waits for a running check.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/result.hpp"
+#include "base/system/background_call.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_file.hpp"
 #include "server/feed/server_stats.hpp"
@@ -15,7 +17,6 @@
 
 #include <chrono>
 #include <functional>
-#include <future>
 #include <optional>
 #include <string>
 #include <vector>
@@ -47,19 +48,28 @@ public:
 
 private:
     struct Files {
-        std::chrono::steady_clock::time_point checked_at{};
+        std::optional<std::chrono::steady_clock::time_point> checked_at{};
         std::vector<wire::HealthRecord::Warning> warnings{};
         std::string restart_error{};  // for the log only, because it names files
     };
+    /// A check that is repeated, one call at a time.
+    struct Check {
+        std::optional<BackgroundCall<Files>> running{};
+        Files last{};
 
-    void begin_check(const ServerStats& stats);
-    void collect_check();
+        void collect();
+        [[nodiscard]] bool is_due(Millis age_max) const;
+    };
+
+    void begin_checks(const ServerStats& stats, Millis age_max);
+    void add_file_warnings(wire::HealthRecord& record) const;
 
     const Config& config_;
     RestartCheck restart_check_;
     Reread reread_;
-    std::optional<Files> files_;
-    std::future<Files> running_;
+    Check data_space_;
+    Check log_space_;
+    Check restart_;
 };
 
 }  // namespace zabd::server

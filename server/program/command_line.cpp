@@ -2,17 +2,20 @@
 
 #include "base/host_port.hpp"
 #include "base/suggestions.hpp"
+#include "base/system/background_call.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/keys.hpp"
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/program/backup_commands.hpp"
 #include "server/program/setup_commands.hpp"
+#include "server/system/hung_files.hpp"
 #include "server/system/version.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include <chrono>
 #include <filesystem>
 #include <utility>
 
@@ -121,6 +124,27 @@ server::Config embedded_config(const server::Overrides& overrides) {
     return config;
 }
 
+bool is_piped(const std::filesystem::path& file) {
+    const FileCall call(file);
+    std::error_code ignored;
+    return std::filesystem::is_fifo(file, ignored);
+}
+
+/// --status needs only dataDir. So it goes on if another file that zoo.cfg names hangs, such as a token's.
+server::ConfigReading config_for_status(const Arguments& arguments, const server::GetEnvironment& environment,
+                                        server::Scripts scripts) {
+    constexpr std::chrono::seconds kReadingMax{2};
+    const BackgroundCall<server::ConfigReading> reading(
+        [file = arguments.file, overrides = arguments.overrides, environment, scripts] {
+            return server::read_with_flags(file, overrides, environment, scripts);
+        });
+    if (reading.done_within(kReadingMax) || is_piped(arguments.file)) return reading.result();
+    auto overrides = arguments.overrides;
+    if (!overrides.data_dir) overrides.data_dir = server::hot_restart::data_dir_in(arguments.file);
+    if (overrides.data_dir->empty()) return reading.result();
+    return {embedded_config(overrides), {}};
+}
+
 server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironment& environment) {
     if (auto& address = arguments.overrides.client_address) {
         auto host = parse_host(*address);
@@ -132,13 +156,17 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
     }
     const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
     const bool serves = !arguments.check && !arguments.status;
+    const auto watch = serves ? server::HangWatch() : server::HangWatch::of_command();
     if ((arguments.take_over || !serves) && !arguments.file.empty())
         if (auto become = server::hot_restart::become_script_user(arguments.file, arguments.overrides, scripts, serves);
             !become)
             return {std::unexpected(std::move(become.error())), {}};
-    auto reading = arguments.file.empty()
-                       ? server::ConfigReading{embedded_config(arguments.overrides), {}}
-                       : server::read_with_flags(arguments.file, arguments.overrides, environment, scripts);
+    const auto read_file = [&] {
+        return arguments.status ? config_for_status(arguments, environment, scripts)
+                                : server::read_with_flags(arguments.file, arguments.overrides, environment, scripts);
+    };
+    auto reading =
+        arguments.file.empty() ? server::ConfigReading{embedded_config(arguments.overrides), {}} : read_file();
     if (reading.config) reading.config->log_level = arguments.log_level;
     return reading;
 }

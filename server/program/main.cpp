@@ -1,5 +1,6 @@
+#include "base/system/background_call.hpp"
 #include "server/config/config.hpp"
-#include "server/config/dynamic_files.hpp"
+#include "server/config/optional_files.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
 #include "server/hot_restart/processes.hpp"
@@ -7,6 +8,7 @@
 #include "server/program/command_line.hpp"
 #include "server/program/serving.hpp"
 #include "server/program/start_check.hpp"
+#include "server/system/hung_files.hpp"
 #include "server/system/role_query.hpp"
 #include "server/system/server_log.hpp"
 #include "server/system/version.hpp"
@@ -62,15 +64,16 @@ void warn(const std::vector<std::string>& warnings) {
 }
 
 int print_check(const server::Config& config) {
+    const auto watch = server::HangWatch::of_command();
     warn(config.warnings);
+    warn(server::archive_warnings(config));
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto running = server::ask_ports(config.data_dir);
     if (!running.empty()) server::log_info("a server runs in this data directory, so this checks its restart");
     const auto check = check_start(config, false, running);
     for (const auto& obstacle : check.obstacles) server::log_warning("a start now would report: {}", obstacle);
     warn(check.problems);
-    if (const auto wanted = server::read_wanted_members(config.wanted_members_file); !wanted)
-        server::log_warning("wanted members: {}", wanted.error().where);
+    if (const auto warning = server::wanted_members_warning(config); !warning.empty()) warn({warning});
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (check.isolated)
@@ -85,6 +88,7 @@ int print_check(const server::Config& config) {
 }
 
 int print_status(const server::Config& config) {
+    const auto watch = server::HangWatch::of_command();
     const auto role = server::ask_role(config.data_dir);
     if (!role) return fail(role.error(), kExitUnexpected);
     std::printf("Mode: %s\n", role->c_str());
@@ -144,5 +148,7 @@ int main(int argument_count, char** arguments) {
     const int code = serve_or_fail(argument_count, arguments, cleanup);
     const bool tidy = cleanup.await(kCleanupAtExitMax);
     if (!server::end_log(kLogEndMax) || !tidy) std::_Exit(code);
-    return code;
+    if (!background_calls_run()) return code;
+    std::fflush(stdout);
+    std::_Exit(code);
 }

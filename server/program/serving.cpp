@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "server/admin/admin.hpp"
 #include "server/config/listeners.hpp"
+#include "server/config/optional_files.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/in_place_migration.hpp"
 #include "server/data/disk_full_retry.hpp"
@@ -13,6 +14,7 @@
 #include "server/runtime.hpp"
 #include "server/system/allocator.hpp"
 #include "server/system/held_signals.hpp"
+#include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
 
@@ -69,6 +71,11 @@ Result<void> check_restart(const server::Config& config) try {
     return failure(ErrorKind::kIo, exception.what());
 }
 
+Result<void> check_reopening(const server::Config& config) {
+    const auto problems = check_ports(config);
+    return problems ? Result<void>() : std::unexpected(problems.error());
+}
+
 /// Runs one Runtime after another: a repair, a restore or a failed hot restart reopens the server in the same process.
 class ServerProcess {
 public:
@@ -83,7 +90,6 @@ private:
     using End = std::optional<int>;
 
     End check_config();
-    [[nodiscard]] Result<void> check_reopening() const;
     End take_over();
     End serve_once();
     End run(server::Runtime& runtime, admin::Admin& admin, server::DiskFullRetry& retry);
@@ -100,6 +106,7 @@ private:
     const std::function<bool()> stops_ = [this] { return signals_.stop_requested(); };
     const std::shared_ptr<server::Repairs> repairs_ = std::make_shared<server::Repairs>();
     server::hot_restart::IncomingHandover incoming_;
+    server::HangWatch hang_watch_ = server::HangWatch::of_server(config_, stops_);
 };
 
 int ServerProcess::run_until_exit() {
@@ -118,6 +125,7 @@ int ServerProcess::run_until_exit() {
 
 ServerProcess::End ServerProcess::check_config() {
     for (const auto& warning : config_.warnings) server::log_warning("{}", warning);
+    for (const auto& warning : server::archive_warnings(config_)) server::log_warning("{}", warning);
     const auto current = current_config(config_);
     if (const auto closed = check_plain_port_stays_closed(config_, current); !closed)
         return fail(closed.error(), kExitBadConfig);
@@ -126,11 +134,6 @@ ServerProcess::End ServerProcess::check_config() {
     problems_ = std::move(*problems);
     for (const auto& problem : problems_) server::log_warning("{}", problem.text);
     return std::nullopt;
-}
-
-Result<void> ServerProcess::check_reopening() const {
-    const auto problems = check_ports(current_);
-    return problems ? Result<void>() : std::unexpected(problems.error());
 }
 
 ServerProcess::End ServerProcess::take_over() {
@@ -196,7 +199,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
                  print_greeting(runtime.port(), admin.addresses());
                  service_manager.ready();
              },
-         .check_reopening = [this] { return check_reopening(); },
+         .check_reopening = [config = current_] { return check_reopening(config); },
          .check_restart = check_restart,
          .reread = options_.reread ? options_.reread : [config = config_] { return Result<server::Config>(config); },
          .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});

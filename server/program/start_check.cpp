@@ -1,10 +1,13 @@
 #include "server/program/start_check.hpp"
 
+#include "base/system/background_call.hpp"
+#include "base/system/file_call.hpp"
 #include "base/text.hpp"
 #include "net/listening_sockets.hpp"
 #include "net/peer_listeners.hpp"
 #include "server/clients/security_shell.hpp"
 #include "server/config/listeners.hpp"
+#include "server/config/optional_files.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/in_place_migration.hpp"
 #include "server/data/storage_shell.hpp"
@@ -50,7 +53,7 @@ Result<void> check_addresses(const server::Config& config, bool is_hot_restart, 
 
 /// A start creates the file and its directories, so the nearest that exists decides.
 Result<void> check_audit_file(const server::AuditConfig& audit) {
-    if (!audit.enabled || audit.file.empty()) return {};
+    const FileCall call(audit.file);
     std::error_code ignored;
     auto path = std::filesystem::absolute(audit.file, ignored);
     for (; ::access(path.c_str(), W_OK) != 0; path = path.parent_path()) {
@@ -58,6 +61,17 @@ Result<void> check_audit_file(const server::AuditConfig& audit) {
             return failure(ErrorKind::kIo,
                            audit.file.string() + ": cannot open the audit log: " + std::strerror(errno));
     }
+    return {};
+}
+
+Result<void> check_audit_log(const server::AuditConfig& audit, std::vector<std::string>& obstacles) {
+    if (!audit.enabled || audit.file.empty()) return {};
+    // A running server repeats this check, and each call that hangs keeps a thread.
+    if (std::ranges::count(FileCall::hung(), audit.file, &FileCall::Hung::path) == 0) {
+        const BackgroundCall<Result<void>> check([audit] { return check_audit_file(audit); });
+        if (check.done_within(server::kOptionalFileWaitMax)) return check.result();
+    }
+    obstacles.push_back(audit.file.string() + ": the audit log does not answer. Check its disk or share");
     return {};
 }
 
@@ -134,7 +148,7 @@ StartCheck check_start(const server::Config& config, bool is_hot_restart, const 
     StartCheck check;
     check.data = check_data(config, !running.empty(), check.obstacles);
     check.listening = check_listening(current_config(config), is_hot_restart, running, check);
-    if (check.listening && !is_hot_restart) check.listening = check_audit_file(config.audit);
+    if (check.listening && !is_hot_restart) check.listening = check_audit_log(config.audit, check.obstacles);
     return check;
 }
 

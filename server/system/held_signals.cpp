@@ -4,6 +4,7 @@
 #include <boost/asio/signal_set.hpp>
 
 #include <csignal>
+#include <mutex>
 
 namespace zabd::server {
 
@@ -12,6 +13,7 @@ struct HeldSignals::Impl {
     boost::asio::io_context io{1};
     boost::asio::signal_set stops{io, SIGINT, SIGTERM};
     boost::asio::signal_set ignored{io, SIGHUP, SIGUSR2};
+    std::mutex mutex;  // for the event loop and the next member
     bool stop_requested = false;
 };
 
@@ -22,11 +24,13 @@ HeldSignals::HeldSignals() : impl_(std::make_unique<Impl>()) {
 HeldSignals::~HeldSignals() = default;
 
 bool HeldSignals::stop_requested() {
+    const std::lock_guard lock(impl_->mutex);
     impl_->io.poll();
     return impl_->stop_requested;
 }
 
 bool HeldSignals::await_stop(std::chrono::milliseconds max) {
+    const std::lock_guard lock(impl_->mutex);
     impl_->io.run_for(max);
     return impl_->stop_requested;
 }

@@ -2,6 +2,8 @@
 // over, or waits for disk space to open them.
 //
 // A request to stop would otherwise be lost, and SIGHUP would end the process.
+//
+// Threads   any.
 #pragma once
 
 #include <chrono>

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/big_endian.hpp"
+#include "base/system/file_call.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -37,6 +38,7 @@ struct LocalAddress {
 
 /// nullopt: there is no such directory.
 std::optional<std::string> local_name(std::string_view purpose, const std::filesystem::path& data_dir) {
+    const FileCall call(data_dir);
     struct stat found{};
     if (::stat(data_dir.c_str(), &found) != 0) return std::nullopt;
     return fmt::format("{}-{}-{}", purpose, found.st_dev, found.st_ino);

@@ -1,5 +1,7 @@
 #include "server/system/process.hpp"
 
+#include "base/system/background_call.hpp"
+
 #include <pwd.h>
 #include <sched.h>
 #include <sys/resource.h>
@@ -14,6 +16,8 @@
 #include <limits>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 namespace zabd::server {
 namespace {
@@ -164,10 +168,13 @@ Environment environment() {
         environment.os_arch = system.machine;
         environment.os_version = system.release;
     }
-    if (const passwd* user = ::getpwuid(::getuid())) {
-        environment.user_name = user->pw_name;
-        environment.user_home = user->pw_dir;
-    }
+    // Looked up once, because the user database may be on a server that hangs.
+    static const BackgroundCall<std::pair<std::string, std::string>> kUser([] {
+        const passwd* user = ::getpwuid(::getuid());
+        return std::pair<std::string, std::string>(user ? user->pw_name : "", user ? user->pw_dir : "");
+    });
+    if (kUser.done_within(std::chrono::milliseconds(250)))
+        std::tie(environment.user_name, environment.user_home) = kUser.result();
     std::error_code error;
     environment.user_dir = std::filesystem::current_path(error).string();
     struct sysinfo memory{};

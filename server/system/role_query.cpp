@@ -2,10 +2,12 @@
 
 #include "base/number.hpp"
 #include "base/text.hpp"
+#include "server/system/hung_files.hpp"
 #include "server/system/server_log.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <sstream>
 #include <utility>
 
 namespace zabd::server {
@@ -16,18 +18,20 @@ constexpr std::chrono::seconds kRoleWaitMax{5};
 
 }  // namespace
 
-std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const std::filesystem::path& data_dir,
+std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const Config& config,
                                                    const std::vector<PortProblem>& problems,
                                                    std::function<std::string()> role,
                                                    std::function<PortNumbers()> ports) {
     std::string ids;
     for (const auto& problem : problems) ids += problem.id + "\n";
-    auto answer = [role = std::move(role), ports = std::move(ports), ids](LocalLink link) {
+    auto answer = [&config, role = std::move(role), ports = std::move(ports), ids](LocalLink link) {
         std::string numbers;
         for (const auto port : ports()) numbers += std::to_string(port) + "\n";
-        if (link.send_text(role()) && link.send_text(ids)) (void)link.send_text(numbers);
+        std::string hangs;
+        for (const auto& warning : hang_warnings(config)) hangs += warning + "\n";
+        if (link.send_text(role()) && link.send_text(ids) && link.send_text(numbers)) (void)link.send_text(hangs);
     };
-    auto listener = LocalListener::open(io, kRoleSocket, data_dir, std::move(answer));
+    auto listener = LocalListener::open(io, kRoleSocket, config.data_dir, std::move(answer));
     if (listener) return std::move(*listener);
     log_warning("zabd --status cannot ask this server: {}", listener.error().where);
     return nullptr;
@@ -43,6 +47,10 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     link->set_timeout(kRoleWaitMax);
     const auto role = link->receive_text();
     if (!role) return none("its server does not answer");
+    if (link->receive_text() && link->receive_text()) {  // the problems and the ports
+        std::istringstream hangs(link->receive_text().value_or(""));
+        for (std::string line; std::getline(hangs, line);) log_warning("{}", printable(line));
+    }
     if (role->empty()) return none("its server runs, but does not serve clients now");
     return printable(*role);
 }

@@ -224,13 +224,14 @@ private:
         stats_.step = ++steps_;
         auto queued = std::exchange(queue_, {});
         stats_.pending_bytes += std::exchange(queued_bytes_, 0);
-        writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes_});
+        const auto spare_bytes = spare_bytes_;
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         flush_due_ |= std::exchange(flush_requested_, false);
         hold_ = stats_.hold;
         const bool continuing = !stopping_;
         const bool was_over_limit = std::exchange(over_limit_, false);
         lock.unlock();
+        writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes});
         for (auto& images : queued) writer_.add(std::move(images), instant_of(steady_clock::now()));
         update_stats();
         if (was_over_limit) on_progress_(progress_reported_ = writer_.progress());
@@ -278,10 +279,11 @@ private:
         const auto reader_lag = store_->oldest_reader_lag().value_or(std::nullopt);
         std::error_code unknown;
         const auto space = std::filesystem::space(directory_, unknown);
+        const bool low_on_space = !unknown && space.available < store_->growth_bytes();
         const std::lock_guard lock(mutex_);
         stats_.write_ms.add(static_cast<std::uint64_t>(took.count()));
         stats_.reader_lag = reader_lag.value_or(0);
-        stats_.low_on_space = !unknown && space.available < store_->growth_bytes();
+        stats_.low_on_space = low_on_space;
     }
 
     /// The more images wait for the next batch, the shorter the pause.
@@ -313,8 +315,9 @@ private:
     }
 
     void update_stats() {
+        const auto size_bytes = store_->size_bytes();
         const std::lock_guard lock(mutex_);
-        stats_.size_bytes = store_->size_bytes();
+        stats_.size_bytes = size_bytes;
         stats_.pending_bytes = writer_.bytes();
         levels_ = writer_.levels();
         stats_.corruption = writer_.corruption();
@@ -336,7 +339,7 @@ private:
     steady_clock::duration worked_{};  // working time of earlier slices of this batch
     std::optional<steady_clock::time_point> rewrite_at_ = steady_clock::now();  // of the rewriter's next step
 
-    mutable std::mutex mutex_;  // guards all members below
+    mutable std::mutex mutex_;  // guards all members below. The core takes it, so no file is accessed under it
     std::condition_variable wake_;
     std::vector<StateImages> queue_;
     std::uint64_t queued_bytes_ = 0;

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/system/descriptor.hpp"
+#include "base/system/file_call.hpp"
 #include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_head.hpp"
 #include "storage/disk/file.hpp"
@@ -309,16 +310,22 @@ Result<LmdbTransaction> LmdbEnvironment::begin(Access access) {
 }
 
 int LmdbEnvironment::commit(LmdbTransaction transaction) {
+    const char* path = "";
+    (void)mdb_env_get_path(mdb_txn_env(transaction.get()), &path);
+    const std::filesystem::path directory = path;
+    const FileCall call(directory);
     auto* const released = transaction.release();
     return guarded([released] { return mdb_txn_commit(released); });
 }
 
 Result<void> LmdbEnvironment::sync() {
+    const FileCall call(directory_);
     if (::fdatasync(descriptor_of(env_)) != 0) return std::unexpected(sync_error());
     return {};
 }
 
 Result<void> LmdbEnvironment::write_back() {
+    const FileCall call(directory_);
     if (!write_back_range(descriptor_of(env_), 0, 0)) return std::unexpected(sync_error());
     return {};
 }
@@ -347,6 +354,7 @@ Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
     struct stat before{};
     if (::fstat(descriptor, &before) != 0) return std::unexpected(system_error(errno, file(), "fstat"));
     const int error = allocate_up_to(descriptor, before, static_cast<off_t>(bytes));
+    const FileCall call(directory_);
     if (error == 0 && ::fsync(descriptor) == 0) return {};
     auto failed =
         error == 0 ? sync_error() : system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes");
@@ -357,6 +365,7 @@ Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
 }
 
 std::uint64_t LmdbEnvironment::file_bytes() const {
+    const FileCall call(directory_);
     struct stat status{};
     if (env_ != nullptr) (void)::fstat(descriptor_of(env_), &status);
     return static_cast<std::uint64_t>(status.st_size);

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/huge_page.hpp"
 #include "base/system/descriptor.hpp"
+#include "base/system/file_call.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -30,8 +31,13 @@ std::unexpected<Error> failed(const fs::path& path, std::string_view call) {
 class PosixFile final : public File {
 public:
     PosixFile(int descriptor, fs::path path) : descriptor_(descriptor), path_(std::move(path)) {}
+    ~PosixFile() override {
+        const FileCall call(path_);  // a share writes the cached data back now
+        descriptor_.close();
+    }
 
     Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) override {
+        const FileCall call(path_);
         std::size_t done = 0;
         while (done < into.size()) {
             const auto size =
@@ -46,6 +52,7 @@ public:
     }
 
     Result<void> write_at(std::uint64_t offset, std::string_view content) override {
+        const FileCall call(path_);
         while (!content.empty()) {
             const auto size = write_some(offset, content);
             if (size < 0 && errno == EINTR) continue;
@@ -57,6 +64,7 @@ public:
     }
 
     Result<void> allocate(std::uint64_t bytes) override {
+        const FileCall call(path_);
         for (;;) {
             const int error = ::posix_fallocate(descriptor_.get(), 0, static_cast<off_t>(bytes));
             if (error == 0) return {};
@@ -65,22 +73,26 @@ public:
     }
 
     Result<void> write_back(std::uint64_t offset, std::uint64_t bytes) override {
+        const FileCall call(path_);
         if (aligned_) return {};  // nothing is cached
         if (!write_back_range(descriptor_.get(), offset, bytes)) return failed(path_, "write");
         return {};
     }
 
     Result<void> sync_data() override {
+        const FileCall call(path_);
         if (::fdatasync(descriptor_.get()) != 0) return failed(path_, "fdatasync");
         return {};
     }
 
     Result<void> sync_all() override {
+        const FileCall call(path_);
         if (::fsync(descriptor_.get()) != 0) return failed(path_, "fsync");
         return {};
     }
 
     Result<std::uint64_t> size() override {
+        const FileCall call(path_);
         struct stat status{};
         if (::fstat(descriptor_.get(), &status) != 0) return failed(path_, "fstat");
         return static_cast<std::uint64_t>(status.st_size);
@@ -89,6 +101,7 @@ public:
     void drop_cache() override { (void)::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_DONTNEED); }
 
     void read_ahead() override {
+        const FileCall call(path_);
         const auto end = static_cast<off_t>(size().value_or(0));
         for (off_t offset = 0; offset < end; offset += kReadAheadBytes)
             (void)::posix_fadvise(descriptor_.get(), offset, kReadAheadBytes, POSIX_FADV_WILLNEED);
@@ -126,11 +139,13 @@ public:
     }
 
     Result<void> rename(const fs::path& from, const fs::path& to) override {
+        const FileCall call(from);
         if (::rename(from.c_str(), to.c_str()) != 0) return failed(from, "rename");
         return {};
     }
 
     Result<void> remove(const fs::path& path) override {
+        const FileCall call(path);
         if (::unlink(path.c_str()) != 0) return failed(path, "remove");
         return {};
     }
@@ -141,6 +156,7 @@ public:
     }
 
     Result<std::vector<std::string>> list(const fs::path& directory) override {
+        const FileCall call(directory);
         std::error_code error;
         std::vector<std::string> names;
         for (auto entry = fs::directory_iterator(directory, error); !error && entry != fs::directory_iterator();
@@ -153,6 +169,7 @@ public:
     }
 
     Result<EntryKind> kind_of(const fs::path& path) override {
+        const FileCall call(path);
         const auto is_missing = [] { return errno == ENOENT || errno == ENOTDIR; };
         struct stat status{};
         if (::stat(path.c_str(), &status) == 0)
@@ -162,6 +179,7 @@ public:
     }
 
     Result<void> make_directory(const fs::path& path) override {
+        const FileCall call(path);
         std::error_code error;
         fs::create_directory(path, error);
         if (error) return std::unexpected(system_error(error.value(), path, "create the directory"));
@@ -170,6 +188,7 @@ public:
 
     /// overlayfs cannot rename a directory of an image's layer, but it can rename the files.
     Result<void> move_directory(const fs::path& from, const fs::path& to) override {
+        const FileCall call(from);
         if (::rename(from.c_str(), to.c_str()) == 0) return {};
         if (errno != EXDEV && errno != ENOTEMPTY && errno != EEXIST) return failed(from, "rename");
         ZABD_TRY(make_directories(to));
@@ -181,6 +200,7 @@ public:
     }
 
     Result<void> remove_tree(const fs::path& path) override {
+        const FileCall call(path);
         std::error_code error;
         fs::remove_all(path, error);
         if (error) return std::unexpected(system_error(error.value(), path, "remove"));
@@ -189,6 +209,7 @@ public:
 
 private:
     static Result<std::unique_ptr<File>> open_with(const fs::path& path, int flags, mode_t mode) {
+        const FileCall call(path);
         const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, mode);
         if (descriptor < 0) return failed(path, "open");
         return std::make_unique<PosixFile>(descriptor, path);

@@ -1,6 +1,7 @@
 #include "storage/disk/file_watch.hpp"
 
 #include "base/system/descriptor.hpp"
+#include "base/system/file_call.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -52,6 +53,7 @@ struct FileWatch::Expected {
 
     /// Says how the file has changed; empty if it has not.
     [[nodiscard]] std::string_view difference_to(const fs::path& path) const {
+        const FileCall call(path);
         const auto is_gone = [&](const FileSample& sample) {
             return bytes_at(path, sample.offset, sample.bytes.size()).value_or(sample.bytes) != sample.bytes;
         };

@@ -41,6 +41,7 @@ FAULTS = {
     "ZabdWritesRefused": {"zabd_writes_refused_total": "0+1"},
     "ZabdDiskFillsUp": {'zabd_warnings{kind="disk_space"}': "1+0"},
     "ZabdDiskStalled": {"zabd_log_sync_running_seconds": "6+0"},
+    "ZabdFileHangs": {'zabd_warnings{kind="hang"}': "1+0"},
     "ZabdDiskSlow": {"zabd_log_sync_seconds_sum": "0+2", "zabd_log_sync_seconds_count": "0+10"},
     "ZabdMemoryShort": {'zabd_warnings{kind="memory"}': "1+0"},
     "ZabdMemoryFull": {'zabd_limit_hits_total{limit="memory"}': "0+1"},

@@ -1,7 +1,7 @@
 #include "server/admin/api/member_vitals.hpp"
 
 #include "server/admin/ask.hpp"
-#include "server/admin/last_backup.hpp"
+#include "server/admin/disk_facts.hpp"
 #include "server/admin/metrics/sampler.hpp"
 #include "server/system/process.hpp"
 
@@ -25,17 +25,15 @@ Vitals::Space space_of(std::uint64_t used_bytes, std::uint64_t max_bytes) {
     return {static_cast<std::int64_t>(used_bytes), static_cast<std::int64_t>(max_bytes)};
 }
 
-Vitals::Space fuller_disk(const server::Config& config) {
-    const auto disk_at = [](const std::filesystem::path& directory) {
-        std::error_code error;
-        const auto space = std::filesystem::space(directory, error);
-        if (error || space.capacity == 0) return Vitals::Space{};
-        return space_of(space.capacity - space.available, space.capacity);
+Vitals::Space fuller_disk(const DiskFacts& disks) {
+    const auto disk_of = [](const std::optional<std::filesystem::space_info>& space) {
+        if (!space || space->capacity == 0) return Vitals::Space{};
+        return space_of(space->capacity - space->available, space->capacity);
     };
     const auto share = [](const Vitals::Space& disk) {
         return static_cast<double>(disk.used_bytes) / static_cast<double>(disk.max_bytes);
     };
-    return std::ranges::max({disk_at(config.log_dir), disk_at(config.data_dir)}, {}, share);
+    return std::ranges::max({disk_of(disks.log.space), disk_of(disks.data.space)}, {}, share);
 }
 
 /// The median of the last five seconds that have this delay, within a minute. An average would hide a disk that has
@@ -56,19 +54,20 @@ std::int64_t recent_delay_us(const MetricsHistory& history, float MetricsPoint::
 }  // namespace
 
 boost::asio::awaitable<Vitals> own_vitals(Services& services) {
+    const auto disks = co_await services.disks.read();
     const auto reading = co_await state_of(services.queries);
     const auto& stats = reading.stats;
     const auto& history = services.sampler.history();
     Vitals vitals;
     vitals.memory = space_of(stats.memory_bytes, stats.memory_bytes_max);
     vitals.tree = space_of(reading.status.state_bytes, reading.status.state_bytes_max);
-    vitals.disk = fuller_disk(services.config);
+    vitals.disk = fuller_disk(disks);
     vitals.latency_us = recent_delay_us(history, &MetricsPoint::latency_avg_ms, 1000);
     vitals.fsync_us = recent_delay_us(history, &MetricsPoint::sync_avg_us, 1);
     if (stats.log.sync_us_now > kHungFsyncUs)  // the history has only fsyncs that have returned
         vitals.fsync_us = std::max(vitals.fsync_us, static_cast<std::int64_t>(stats.log.sync_us_now));
-    const auto backup_at_ms = std::max(std::to_underlying(last_backup(services.config.data_dir)),
-                                       stats.archive ? stats.archive->base_time_ms : 0);
+    const auto backup_at_ms =
+        std::max(std::to_underlying(disks.data.last_backup), stats.archive ? stats.archive->base_time_ms : 0);
     if (backup_at_ms > 0) vitals.backup_at_ms = backup_at_ms;
     for (const auto& [member, at] : stats.members_heard)
         if (at) vitals.heard.push_back({std::to_underlying(member), std::to_underlying(*at)});

@@ -2,13 +2,13 @@
 #include "base/text.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
+#include "server/admin/disk_facts.hpp"
 #include "server/admin/metrics/stages.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
 #include "server/config/keys.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
-#include "storage/contents.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
@@ -29,25 +29,9 @@ using nlohmann::json;
 
 // --- storage ---------------------------------------------------------------------------------------------------------
 
-/// Number of log segments; null: the directory cannot be read.
-json segment_count(const server::Config& config) {
-    const auto layout = config.layout().log_side();
-    const auto generations = storage::generations_in(storage::real_file_system(), layout);
-    if (!generations) return nullptr;
-    std::uint64_t count = 0;
-    for (const auto generation : *generations) {
-        const auto segments = storage::count_segments(storage::real_file_system(), layout.log(generation));
-        if (!segments) return nullptr;
-        count += *segments;
-    }
-    return count;
-}
-
-json disk_of(const server::Config& config) {
-    std::error_code error;
-    const auto space = fs::space(config.log_dir, error);
-    if (error) return {{"free_bytes", nullptr}, {"size_bytes", nullptr}};
-    return {{"free_bytes", space.available}, {"size_bytes", space.capacity}};
+json disk_of(const std::optional<fs::space_info>& space) {
+    if (!space) return {{"free_bytes", nullptr}, {"size_bytes", nullptr}};
+    return {{"free_bytes", space->available}, {"size_bytes", space->capacity}};
 }
 
 struct Stored {
@@ -60,6 +44,7 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
         return Stored{context.stats(), context.core().inspect().status()};
     };
     const auto stored = co_await ask(services.queries, std::move(query));
+    const auto disks = co_await services.disks.read();
     const auto& stats = stored.stats;
     const bool checkpointed = stats.zxid_checkpointed != Zxid{} && stats.checkpoint_at != 0;
     const auto age_ms = std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - stats.checkpoint_at, 0);
@@ -67,7 +52,7 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
     body["data_dir"] = services.config.data_dir.string();
     body["log_dir"] = services.config.log_dir.string();
     body["log"] = {{"bytes", stats.log.size_bytes},
-                   {"segments", segment_count(services.config)},
+                   {"segments", disks.log.segments ? json(*disks.log.segments) : json()},
                    {"last_zxid", hex(stats.zxid_durable)}};
     body["checkpoint"] = {{"bytes", stats.checkpoint.size_bytes},
                           {"zxid", checkpointed ? json(hex(stats.zxid_checkpointed)) : json()},
@@ -75,7 +60,7 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
     body["syncs"] = {{"count", stats.log.syncs},
                      {"avg_us", stats.log.syncs == 0 ? 0 : stats.log.sync_us_sum / stats.log.syncs},
                      {"max_us", stats.log.sync_us_max}};
-    body["disk"] = disk_of(services.config);
+    body["disk"] = disk_of(disks.log.space);
     body["memory"] = {{"resident_bytes", server::resident_bytes()},
                       {"approximate_data_bytes", stored.status.approximate_bytes}};
     co_return json_reply(body);

@@ -3,6 +3,7 @@
 #include "base/number.hpp"
 #include "base/pressure.hpp"
 #include "base/system/descriptor.hpp"
+#include "base/system/file_call.hpp"
 #include "server/admin/json_text.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
@@ -24,6 +25,7 @@
 #include <condition_variable>
 #include <deque>
 #include <fstream>
+#include <future>
 #include <limits>
 #include <mutex>
 #include <thread>
@@ -38,6 +40,7 @@ constexpr QueueLevels kAuditLagRecords{.usual = 16 << 10, .full = 128 << 10};  /
 constexpr QueueLevels kAuditLagBytes{.usual = AuditLog::kWaitingBytesMax / 16, .full = AuditLog::kWaitingBytesMax / 4};
 /// Records are batched for this long, because waking the thread and writing cost far more than formatting a record.
 constexpr std::chrono::milliseconds kAuditLinger{5};
+constexpr std::chrono::seconds kAuditOpenWaitMax{1};  // in a hot restart, the clients wait meanwhile
 constexpr std::size_t kAuditWriteBytes = 64 << 10;
 
 /// True if the last line is incomplete, after a crash or on a full disk.
@@ -226,6 +229,8 @@ public:
 
     void push(std::span<const core::Audited> records);
     void reopen();
+    /// Why the file cannot be opened. Empty: it is open, its disk is full, or it hangs.
+    [[nodiscard]] std::string await_open();
 
     std::atomic<std::uint64_t> written = 0;
     std::atomic<std::uint64_t> dropped = 0;
@@ -235,6 +240,7 @@ public:
 
 private:
     void run();
+    void open_first();
     void reopen_file();
     void write(std::deque<AuditBatch>& batches);
     void add_line(std::string_view line);
@@ -251,6 +257,8 @@ private:
     bool failing_ = false;
     std::uint64_t dropped_reported_ = 0;
 
+    std::promise<std::string> open_error_;
+
     std::mutex mutex_;
     std::condition_variable wake_;
     std::deque<AuditBatch> waiting_;
@@ -266,13 +274,26 @@ void AuditLog::Writer::open() {
 }
 
 AuditLog::Writer::Writer(const server::AuditConfig& config) : config_(config) {
+    thread_ = std::thread([this] { run(); });
+}
+
+void AuditLog::Writer::open_first() {
+    const FileCall call(config_.file);
     try {
         open();
     } catch (const spdlog::spdlog_ex& error) {
-        if (!lacks_space_for(config.file)) throw;
+        if (!lacks_space_for(config_.file)) return open_error_.set_value(error.what());
         on_write_failure(error.what(), 0);
     }
-    thread_ = std::thread([this] { run(); });
+    open_error_.set_value("");
+}
+
+std::string AuditLog::Writer::await_open() {
+    auto error = open_error_.get_future();
+    if (error.wait_for(kAuditOpenWaitMax) == std::future_status::ready) return error.get();
+    server::log_warning("audit log: {} does not answer, so records wait in memory. Check its disk or share",
+                        config_.file.string());
+    return {};
 }
 
 AuditLog::Writer::~Writer() {
@@ -308,6 +329,7 @@ void AuditLog::Writer::reopen() {
 
 void AuditLog::Writer::run() {
     ::pthread_setname_np(::pthread_self(), "zabd-audit");
+    open_first();
     std::deque<AuditBatch> batches;
     for (bool ending = false; !ending;) {
         bool reopening = false;
@@ -319,7 +341,8 @@ void AuditLog::Writer::run() {
             reopening = std::exchange(reopening_, false);
             ending = ending_;
         }
-        write(batches);
+        const FileCall call(config_.file);
+        if (!batches.empty() || sink_ || failing_) write(batches);
         if (reopening) reopen_file();
     }
 }
@@ -389,11 +412,9 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
     if (audit.file.empty()) audit.file = config.data_dir / "audit.log";
     std::unique_ptr<AuditLog> log(new AuditLog(std::move(audit)));
     if (!log->config_.enabled) return log;
-    try {
-        log->writer_ = std::make_unique<Writer>(log->config_);
-    } catch (const spdlog::spdlog_ex& error) {
-        return failure(ErrorKind::kIo, log->config_.file.string() + ": cannot open the audit log: " + error.what());
-    }
+    log->writer_ = std::make_unique<Writer>(log->config_);
+    if (const auto error = log->writer_->await_open(); !error.empty())
+        return failure(ErrorKind::kIo, log->config_.file.string() + ": cannot open the audit log: " + error);
     return log;
 }
 

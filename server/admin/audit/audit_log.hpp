@@ -11,7 +11,7 @@
 // Order     Records are in the order of write(). A record reaches the file shortly after the client got its reply, not
 //           before, so a crash can lose the last records.
 // Errors    If the file cannot be written, records are dropped and counted in the same way. Each further record tries
-//           again. open() fails if the file cannot be opened, unless its disk is full.
+//           again. open() fails if the file cannot be opened, unless its disk is full or hangs.
 #pragma once
 
 #include "core/core.hpp"

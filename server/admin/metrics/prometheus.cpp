@@ -1,6 +1,7 @@
 // GET /metrics, in Prometheus' text format.
 #include "server/admin/ask.hpp"
 #include "server/admin/audit/audit_log.hpp"
+#include "server/admin/disk_facts.hpp"
 #include "server/admin/metrics/stages.hpp"
 #include "server/admin/services.hpp"
 #include "server/monitor/metric_table.hpp"
@@ -39,8 +40,6 @@ server::ScrapeStats scrape_stats(const Services& services, core::NamespaceLoads 
     stats.namespaces = std::move(namespaces);
     stats.audit_records = services.audit.written_count();
     stats.audit_records_dropped = services.audit.dropped_count();
-    std::error_code error;
-    if (const auto space = std::filesystem::space(services.config.log_dir, error); !error) stats.log_disk = space;
     stats.cpu_seconds = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
     stats.resident_bytes = server::resident_bytes();
     return stats;
@@ -91,6 +90,8 @@ asio::awaitable<http::Response> metrics_reply(Services& services) {
     auto namespaces = co_await ask(services.queries, query);
     const auto state = co_await state_of(services.queries);
     auto scrape = scrape_stats(services, std::move(namespaces));
+    const auto disks = co_await services.disks.read();
+    scrape.log_disk = disks.log.space;
     auto health = [](server::QueryContext& context) {
         return context.health(server::QueryContext::kFileCheckInterval);
     };
