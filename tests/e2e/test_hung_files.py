@@ -12,6 +12,7 @@ import admin
 import harness
 import wire
 from backups import archiving, await_archived, zabd
+from ensemble import Ensemble
 from secured import context, secure_session, secure_settings
 from status_judge import status
 from successions import Stall
@@ -230,3 +231,16 @@ def test_a_server_serves_and_stops_while_its_configuration_hangs(tmp_path):
         asked = run_beside(server, "--status")
         assert asked.returncode == 1 and f"without waiting longer for {server.config_file}" in asked.stderr
         assert server.stop() == 0
+
+
+def test_a_member_serves_and_stops_while_its_wanted_members_hang(tmp_path):
+    file = tmp_path / "wanted"
+    ensemble = Ensemble(tmp_path, config={"reconfigEnabled": "true", "zabd.wantedMembersFile": file})
+    for member in ensemble.members.values():
+        Stall(member, "all").at(f"any {file}")
+    with ensemble:
+        for member in ensemble.members.values():
+            create(member, f"/{member.port}")
+            eventually(lambda member=member: "hang: zabd.wantedMembersFile has not answered" in member.word("hlth"))
+        assert "wanted members: does not answer" in run_beside(ensemble[1], "--check").stderr
+        assert ensemble[1].stop() == 0
