@@ -6,6 +6,7 @@
 #include "storage/format_file.hpp"
 #include "storage/recovery.hpp"
 #include "storage/zookeeper/directory.hpp"
+#include "storage/zookeeper/fence.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <fnmatch.h>
@@ -75,6 +76,8 @@ Result<std::vector<fs::path>> set_data_aside(const Layout& layout) {
     std::vector<fs::path> entries{layout.log_root() / kZookeeperVersion, layout.root() / kZookeeperVersion,
                                   layout.migration_marker(), layout.log_home(), layout.home()};
     std::erase_if(entries, std::not_fn(is_there));
+    std::erase_if(entries,
+                  [](const fs::path& entry) { return entry.filename() == kZookeeperVersion && is_stray(entry); });
     if (!entries.empty()) ZABD_TRY(files.make_directories(layout.unfinished().root()));
     std::uint64_t number = 1;
     const auto is_taken = [&](const fs::path& entry) {
@@ -86,6 +89,7 @@ Result<std::vector<fs::path>> set_data_aside(const Layout& layout) {
         ZABD_TRY(files.rename(entry, Layout::before_restore(entry, number)));
         ZABD_TRY(files.sync_directory(entry.parent_path() / "."));
     }
+    ZABD_TRY(fence_former_zookeeper(layout));
     std::vector<fs::path> aside;
     for (const auto& side : layout.sides()) {
         const auto names = ZABD_TRY(files.list_if_present(side.root()));

@@ -7,6 +7,7 @@
 #include "storage/storage.hpp"
 #include "storage/zookeeper/content.hpp"
 #include "storage/zookeeper/directory.hpp"
+#include "storage/zookeeper/fence.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "wire/jute.hpp"
@@ -195,6 +196,7 @@ private:
             if (error) return std::unexpected(storage::system_error(error.value(), number, "copy"));
         }
         ZABD_TRY(files.sync_directory(unfinished_));
+        ZABD_TRY(storage::unfence_zookeeper(options_.to));
         ZABD_TRY(files.rename(unfinished_, options_.to / storage::kZookeeperVersion));
         return files.sync_directory(options_.to);
     }

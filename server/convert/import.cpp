@@ -4,10 +4,12 @@
 #include "core/imported_state.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/large_nodes.hpp"
+#include "server/convert/running_zookeeper.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/zookeeper/content.hpp"
 #include "storage/zookeeper/directory.hpp"
+#include "storage/zookeeper/fence.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "wire/jute.hpp"
@@ -35,6 +37,8 @@ public:
     explicit Import(const ImportOptions& options) : options_(options) {}
 
     Result<ImportReport> run(const OpenTarget& open_target) {
+        ZABD_TRY(check_zookeeper_stopped(source_));
+        fingerprint_ = ZABD_TRY(fingerprint_of_zookeeper(source_));
         found_ = ZABD_TRY(storage::list_zookeeper_directory(options_.from, options_.log_from));
         for (const auto step :
              {&Import::load_snapshot, &Import::replay_logs, &Import::check_end, &Import::find_epochs}) {
@@ -242,8 +246,13 @@ private:
             if (written) written = target.put(std::move(images));
         });
         if (!written) return written;
-        // After an in-place migration the server starts, and warns with the configured limit instead.
-        if (const auto warning = large.warning(); warning && options_.to != options_.from) note(*warning);
+        ZABD_TRY(check_zookeeper_unchanged(source_, fingerprint_));
+        // After an in-place migration the server starts: it fences ZooKeeper, and warns with the configured limit.
+        if (options_.to != options_.from) {
+            if (const auto warning = large.warning()) note(*warning);
+            target.add_file(options_.to / storage::kZookeeperVersion);
+            ZABD_TRY(storage::fence_zookeeper(options_.to));
+        }
         const storage::ImportedEpochs epochs{.accepted_epoch = report_.accepted_epoch,
                                              .current_epoch = report_.current_epoch,
                                              // A member's log may end with transactions that no quorum has.
@@ -258,6 +267,8 @@ private:
     }
 
     const ImportOptions& options_;
+    const storage::Layout source_{options_.from, options_.log_from};
+    ZookeeperFingerprint fingerprint_;  // before the files were read
     storage::ZookeeperDirectory found_;
     std::unique_ptr<core::ImportedState> state_;
     Zxid loaded_;                                         // of the snapshot

@@ -7,9 +7,10 @@
 // - Ephemerals of sessions that have ended are deleted, and the usage of quotas is counted again.
 // - Epochs and session ids are kept, so the new directory continues the same server or ensemble member.
 //
-// Effects   reads FROM, and creates TO (storage/new_directory.hpp) complete and durable, or not at all.
+// Effects   reads FROM, and creates TO (storage/new_directory.hpp) complete and durable, or not at all. ZooKeeper
+//           cannot start in TO (storage/zookeeper/fence.hpp).
 // Errors    ErrorKind::kBadConfig for a wrong FROM or TO; ErrorKind::kCorrupt, with file and byte, for corruption and
-//           for missing transactions; errors of the disk.
+//           for missing transactions; ErrorKind::kInUse while ZooKeeper runs in FROM; errors of the disk.
 #pragma once
 
 #include "base/ids.hpp"

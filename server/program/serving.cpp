@@ -17,6 +17,7 @@
 #include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/zookeeper/fence.hpp"
 
 #include <unistd.h>
 
@@ -43,18 +44,20 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
             "remove zabd/ and {}",
             config.layout().migration_marker().filename().string());
     }
-    if (migration != server::Migration::kDue) return {};
+    if (migration != server::Migration::kDue) return storage::fence_former_zookeeper(config.layout());
     if (client_port_is_used(config))
         return failure(ErrorKind::kInUse,
                        config.data_dir.string() +
                            ": ZooKeeper may still run on this directory, as the client port is in use. Stop it first");
 
     const auto migrated = ZABD_TRY(server::migrate_in_place(options));
+    ZABD_TRY(storage::fence_former_zookeeper(config.layout()));
     if (!migrated) return {};
     const auto& report = *migrated;
     for (const auto& note : report.notes) server::log_warning("{}", note);
     server::log_info(
-        "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
+        "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files stay in version-2, but it can no "
+        "longer start on them",
         hex(report.zxid), report.nodes, report.sessions);
     server::log_info("to go back with all later writes, see docs/migration.md#rollback-to-zookeeper");
     return {};

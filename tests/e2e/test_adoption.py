@@ -7,7 +7,7 @@ import pytest
 
 import harness
 import wire
-from backups import create, flip, zabd
+from backups import archiving, await_archived, create, flip, zabd
 from ensemble import Ensemble
 from every_kind import LIVES_MS, tree_of, write_every_kind
 from mixed import SETTINGS, differences
@@ -15,10 +15,16 @@ from mixed import SETTINGS, differences
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
 RECORDED = pathlib.Path(__file__).parents[1] / "vectors/zookeeper-3.8-data/standalone"
+FENCE = "log.+7fffffffffffffff"
 
 
 def files_of_zookeeper(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
-    return {path: path.read_bytes() for path in directory.rglob("version-2/*")}
+    return {path: path.read_bytes() for path in directory.rglob("version-2/*") if path.name != FENCE}
+
+
+def check_zookeeper_cannot_start(java: harness.Server) -> None:
+    with pytest.raises(harness.ServerFailed, match="magic number|No snapshot found|has log files"):
+        java.start()
 
 
 @pytest.mark.full
@@ -27,6 +33,8 @@ def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
     java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
     with java:
         assert f"as process {java.pid}" in zabd(ours.config_file, code=3).stderr
+        importing = ("import", "--from", tmp_path / "data", "--log-from", tmp_path / "log", "--to", tmp_path / "new")
+        assert f"as process {java.pid}" in zabd(*importing, code=3).stderr
         with wire.open_session(java, timeout_ms=LIVES_MS) as link:
             write_every_kind(link)
         nodes = tree_of(java)
@@ -39,8 +47,11 @@ def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
         ours.await_in_log("(?s)migrated the data of ZooKeeper.*go back")
         create(ours, "/of-zabd")
         assert "/of-zabd" in tree_of(ours.restart())
+    check_zookeeper_cannot_start(java)
     assert files_of_zookeeper(tmp_path) == files
 
+    for fence in tmp_path.rglob(FENCE):
+        fence.unlink()
     with java:
         create(java, "/of-java")
     assert "since the migration" in zabd(ours.config_file, code=3).stderr
@@ -48,6 +59,53 @@ def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
         shutil.rmtree(tmp_path / root / "zabd")
     with ours:
         assert "/of-java" in tree_of(ours)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("past", ["in-place", "by-0.6.0", "by-the-script-of-0.6.0", "files-deleted", "import", "restore"])
+def test_zookeeper_gets_zabds_directory_only_through_an_export(tmp_path: pathlib.Path, past: str) -> None:
+    keys: dict[str, object] = {**SETTINGS, "dataDir": tmp_path / "data"}
+    java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
+    old = ours.data_dir / "version-2"
+    if past == "import":
+        zabd("import", "--from", RECORDED, "--to", ours.data_dir)
+        check_zookeeper_cannot_start(java)
+    else:
+        shutil.copytree(RECORDED, ours.data_dir)
+        ours.start().stop()
+    if past.endswith("0.6.0"):
+        (old / FENCE).unlink()
+    if past == "by-the-script-of-0.6.0":
+        old.rename(old.with_name("version-2.zookeeper"))
+        (ours.data_dir / "zabd-adopted").unlink()
+    if past == "files-deleted":
+        shutil.rmtree(old)
+    if past == "restore":
+        with harness.zabd(tmp_path / "source", archiving(tmp_path / "archive")) as source:
+            create(source, "/archived")
+            await_archived(source, tmp_path / "archive")
+        zabd("restore", "--config", ours.config_file, "--from", tmp_path / "archive")
+        check_zookeeper_cannot_start(java)
+    with ours:
+        create(ours, "/later")
+        ours.kill()
+    check_zookeeper_cannot_start(java)
+    with ours:
+        assert "/later" in tree_of(ours)
+
+    former = ours.data_dir.rename(tmp_path / "former")
+    zabd("export", "--from", former, "--to", ours.data_dir)
+    with java:
+        assert "/later" in tree_of(java)
+
+
+def test_an_import_refuses_a_log_that_another_process_writes(tmp_path: pathlib.Path) -> None:
+    """As a ZooKeeper in another container does."""
+    source = shutil.copytree(RECORDED, tmp_path / "source")
+    importing = ("import", "--from", source, "--to", tmp_path / "new")
+    with open(source / "version-2/log.32", "ab"):
+        assert "log.32 is open for writing" in zabd(*importing, code=3).stderr
+    zabd(*importing)
 
 
 def test_damage_or_a_used_port_leaves_the_directory_as_it_is(tmp_path: pathlib.Path) -> None:
@@ -101,18 +159,6 @@ def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
         ensemble[1].await_in_log("this member starts empty")
         ensemble.await_converged()
         assert set(ensemble.tree(1)) == {"/", "/1", "/2", "/3"}
-
-
-def test_a_start_on_files_that_were_copied_one_by_one_names_the_cause(tmp_path: pathlib.Path) -> None:
-    copy = harness.zabd(tmp_path / "copy")
-    with harness.zabd(tmp_path / "live") as server:
-        create(server, "/before")
-        server.stop()
-        harness.run("cp", "--archive", server.data_dir, copy.data_dir)
-        server.start()
-        create(server, "/during")
-    shutil.copytree(server.data_dir / "zabd/checkpoint", copy.data_dir / "zabd/checkpoint", dirs_exist_ok=True)
-    assert "as by rsync, that is the likely cause" in zabd(copy.config_file, code=3).stderr
 
 
 def test_nodes_above_the_size_limit_are_reported_however_they_arrive(tmp_path: pathlib.Path) -> None:

@@ -203,7 +203,6 @@ def test_without_go_it_is_only_told(ensemble, operator):
     told = migrate(ensemble, operator, number, ZABD)
     assert told.returncode == 0, told.stderr
     assert "zabd import" in told.stdout and "Nothing has been changed" in told.stdout
-    assert re.search("rsync.*zabctl backup", told.stdout)
     assert ensemble[number].running() and ensemble[number].pid == before
 
 

@@ -24,6 +24,7 @@ from backups import create, run, zabd
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from sources import ROOT
 from tenants import Tenants
+from test_adoption import FENCE
 from test_migrate import SCRIPT_SECONDS, TIMES, TO, Operator
 from test_mixed_failures import on_disk
 from waiting import eventually
@@ -203,7 +204,9 @@ def test_offline_import_and_export(tmp_path, fault):
 
 @pytest.mark.parametrize("down", [False, True], ids=["all-serve", "member-down"])
 def test_zookeeper_restarted_on_its_old_files_gets_all_writes(tmp_path, down):
-    """Hazard Z-90. The ensemble is quiet, because 500 more transactions would hide it."""
+    """Hazard Z-90. The ensemble is quiet, because 500 more transactions would hide it.
+
+    ZooKeeper starts on those files after zabd 0.6.0, or if the operator removes the fence."""
     with Site(tmp_path) as site:
         for number in site.leader_last():
             create(site[number], f"/before-{number}")
@@ -214,10 +217,29 @@ def test_zookeeper_restarted_on_its_old_files_gets_all_writes(tmp_path, down):
         if down:
             site.lose_a_follower()
         for number in site.leader_last():
+            (site[number].data_dir / "version-2" / FENCE).unlink()
             site.restart_as(number, ZOOKEEPER)
             create(site[number], f"/after-{number}")
         assert [n for n in site.awake() if not site.has(n, "/since")] == []
         site.await_converged()
+
+
+@pytest.mark.parametrize("log_directories", [False, True], ids=["one-directory", "dataLogDir"])
+@pytest.mark.parametrize("way", ["in-place", "script", "--empty"])
+def test_zookeeper_does_not_start_on_a_migrated_member(tmp_path, way, log_directories):
+    with Site(tmp_path, log_directories=log_directories) as site:
+        number = site.leader_last()[0]
+        if way == "in-place":
+            site.restart_as(number, ZABD)
+        else:
+            site.migrate(number, ZABD, *([way] if way == "--empty" else []))
+        create(site[number], "/since")
+        site.become(number, ZOOKEEPER, keeps_files=True)
+        site[number].launch()
+        assert site[number].process.wait(SCRIPT_SECONDS) != 0
+        assert re.search("magic number|No snapshot found|has log files", site[number].log_text())
+        site.migrate(number, ZOOKEEPER, *([way] if way == "--empty" else []))
+        assert site.has(number, "/since")
 
 
 def test_a_rolled_back_member_votes_with_all_that_it_has_acknowledged(tmp_path):
