@@ -16,13 +16,15 @@ struct DirectoryMove {
     std::filesystem::path to;
 };
 
-std::array<DirectoryMove, 2> moves_of(Generation generation, const Layout& from, const Layout& to) {
-    return {{{from.log(generation), to.log(generation)}, {from.checkpoint(generation), to.checkpoint(generation)}}};
+std::array<DirectoryMove, 3> moves_of(Generation generation, const Layout& from, const Layout& to) {
+    return {{{from.log(generation), to.log(generation)},
+             {from.checkpoint(generation), to.checkpoint(generation)},
+             {from.stable_checkpoint(generation), to.stable_checkpoint(generation)}}};
 }
 
 /// An empty quarantine is reused, because an attempt may create it and then run out of space. So is one to which these
 /// moves have begun, unless they would overwrite a file.
-Result<bool> quarantine_is_usable(Volume& files, const std::array<DirectoryMove, 2>& moves) {
+Result<bool> quarantine_is_usable(Volume& files, const std::array<DirectoryMove, 3>& moves) {
     bool empty = true;
     bool begun = false;
     for (const auto& [from, to] : moves) {
@@ -57,7 +59,11 @@ LogOptions Generations::log_options(Generation generation) const {
 }
 
 CheckpointOptions Generations::checkpoint_options(Generation generation) const {
-    return {.directory = layout_.checkpoint(generation), .identity = identity_ + generation};
+    return {.directory = layout_.checkpoint(generation),
+            .identity = identity_ + generation,
+            .stable = {.directory = layout_.stable_checkpoint(generation),
+                       .log_directory = layout_.log(generation),
+                       .segment_bytes = options_.log.segment_bytes}};
 }
 
 Result<std::unique_ptr<CheckpointStore>> Generations::open_checkpoint(Generation generation,
@@ -94,7 +100,8 @@ Result<void> Generations::discard(Generation generation) const { return remove(g
 
 Result<void> Generations::remove(Generation generation, const std::string& why) const {
     const auto checkpoint = layout_.checkpoint(generation);
-    for (const auto& directory : {layout_.log(generation), checkpoint, spare_of(checkpoint)}) {
+    for (const auto& directory :
+         {layout_.log(generation), checkpoint, spare_of(checkpoint), layout_.stable_checkpoint(generation)}) {
         const bool there = ZABD_TRY(files_->exists(directory));
         if (!there) continue;
         ZABD_TRY(files_->remove_tree(directory));

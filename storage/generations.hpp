@@ -54,7 +54,7 @@ public:
     /// For a generation that the hard state has never named.
     [[nodiscard]] Result<void> discard(Generation generation) const;
     [[nodiscard]] Result<void> mark_for_quarantine(Generation generation) const;
-    /// Durably moves both directories to the next free quarantine, or to that of a move which was interrupted. Removes
+    /// Durably moves its directories to the next free quarantine, or to that of a move which was interrupted. Removes
     /// the mark. Returns the quarantine's path in the dataDir.
     [[nodiscard]] Result<std::filesystem::path> quarantine(Generation generation) const;
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kLogName = "log";
 constexpr std::string_view kCheckpointName = "checkpoint";
+constexpr std::string_view kStableName = "stable";
 constexpr std::string_view kQuarantinePrefix = "quarantine-";
 constexpr const char* kBeforeRestore = ".before-restore-";
 
@@ -53,6 +54,10 @@ Layout::Path Layout::log(Generation generation) const { return log_home_ / gener
 Layout::Path Layout::checkpoint(Generation generation) const {
     return home_ / generation_name(kCheckpointName, generation);
 }
+Layout::Path Layout::stable_checkpoint(Generation generation) const {
+    return home_ / generation_name(kStableName, generation);
+}
+Layout::Path Layout::running_mark() const { return home_ / "running.log"; }
 Layout::Path Layout::quarantine_mark(Generation generation) const {
     return home_ / generation_name("keep", generation);
 }
@@ -90,7 +95,7 @@ Layout::Path Layout::file(SideFile file) const {
 }
 
 std::optional<Generation> Layout::generation_of(std::string_view name) {
-    for (const auto kind : {kLogName, kCheckpointName}) {
+    for (const auto kind : {kLogName, kCheckpointName, kStableName}) {
         const auto generation =
             leading_number<Generation>(name.substr(std::min(name.size(), kind.size() + 1))).value_or(0);
         if (generation_name(kind, generation) == name) return generation;

@@ -5,6 +5,8 @@
 //   DIR/zabd/hard-state    epochs, generation and the key of session passwords; `members` belongs to it
 //   DIR/zabd/log/          segments; log.G with generation G > 0
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G likewise
+//   DIR/zabd/stable/       an older checkpoint that is never changed in place; stable.G likewise
+//   DIR/zabd/running.log   there while a server has the directory open, and after its crash (file_copy.hpp)
 //   DIR/zabd/keep          keep.G likewise: that generation goes to quarantine once it is replaced
 //   DIR/zabd/quarantine-N/ a former log and checkpoint
 //   DIR/zabd.before-restore-N/  the former zabd/, which a restore has set aside
@@ -73,6 +75,8 @@ public:
     [[nodiscard]] static Path members_beside(const Path& hard_state);
     [[nodiscard]] Path log(Generation generation) const;
     [[nodiscard]] Path checkpoint(Generation generation) const;
+    [[nodiscard]] Path stable_checkpoint(Generation generation) const;
+    [[nodiscard]] Path running_mark() const;
     [[nodiscard]] Path quarantine_mark(Generation generation) const;
     [[nodiscard]] Layout quarantine(std::uint64_t number) const;
     [[nodiscard]] Layout unfinished() const;

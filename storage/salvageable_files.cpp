@@ -42,8 +42,10 @@ Result<std::optional<SalvageableFiles>> find_salvageable_files(const Layout& pla
     if (!state && !is_damage(state.error())) return std::unexpected(state.error());
 
     const auto generation = state ? state->generation : newest.value_or(*present.rbegin());
-    SalvageableFiles salvaged{
-        .checkpoint = layout.checkpoint(generation), .log = layout.log(generation), .hard_state = state};
+    SalvageableFiles salvaged{.checkpoint = layout.checkpoint(generation),
+                              .stable_checkpoint = layout.stable_checkpoint(generation),
+                              .log = layout.log(generation),
+                              .hard_state = state};
     if (const auto number = identity.value_or(std::nullopt))
         salvaged.identity = Generations(files, layout, *number).log_options(generation).identity;
     return salvaged;

@@ -17,7 +17,8 @@
 namespace zabd::storage {
 
 struct SalvageableFiles {
-    std::filesystem::path checkpoint;  // these two need not exist
+    std::filesystem::path checkpoint;  // these three need not exist
+    std::filesystem::path stable_checkpoint;
     std::filesystem::path log;
     std::optional<std::uint64_t> identity{};  // that they must have. nullopt: `format` is corrupt or missing
     Result<HardState> hard_state{};           // without the members

@@ -7,8 +7,11 @@ namespace zabd::storage {
 Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisitor<Checkpoint&>& visitor) {
     Storage storage;
     storage.directory = ZABD_TRY(DataDir::open(Layout(options.data_root, options.log_root)));
-    storage.watch = std::make_unique<FileWatch>();
     const auto& layout = storage.directory->layout();
+    if (RunningMark::was_copied(layout))
+        ZABD_TRY(rebuild_file_copy({real_file_system(), layout, storage.directory->identity(), {.log = options.log}},
+                                   options.report));
+    storage.watch = std::make_unique<FileWatch>();
     for (const auto& side : layout.sides())
         for (const auto& file : {side.format(), side.lock()}) storage.watch->track(file, 0);
     const Generations generations(*storage.watch, layout, storage.directory->identity(),
@@ -23,6 +26,7 @@ Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisito
     auto found =
         ZABD_TRY(recover(generations, options.member, {visitor.state, on_state, visitor.on_record, visitor.preloaded}));
 
+    storage.running = std::make_unique<RunningMark>(layout);
     storage.hard_state_found = found.hard_state->current();
     storage.log_found = std::move(found.scan);
     storage.initialized = found.initialized;

@@ -1,13 +1,14 @@
 // The open storage of a server: locks the data directory, recovers it (recovery.hpp), and gives each part its thread.
 //
 // Threads   No thread runs yet: start() the log, the checkpoint and the watch that are returned.
-// Errors    those of DataDir and recover().
+// Errors    those of DataDir, rebuild_file_copy() and recover().
 #pragma once
 
 #include "base/result.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
+#include "storage/file_copy.hpp"
 #include "storage/hard_state_writer.hpp"
 #include "storage/log/log.hpp"
 #include "storage/recovery.hpp"
@@ -32,7 +33,8 @@ struct StorageOptions {
 
 struct Storage {
     std::unique_ptr<DataDir> directory;  // must outlive the others, because it holds the lock
-    std::unique_ptr<FileWatch> watch;    // of all their files
+    std::unique_ptr<RunningMark> running;
+    std::unique_ptr<FileWatch> watch;  // of all their files
     std::unique_ptr<HardStateWriter> hard_state;
     std::unique_ptr<Checkpoint> checkpoint;
     std::unique_ptr<Log> log;

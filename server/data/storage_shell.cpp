@@ -128,6 +128,7 @@ void StorageShell::start() {
 
 void StorageShell::start_log_and_checkpoint() {
     if (const auto warning = large_nodes_.warning()) log_warning("{}", *warning);
+    storage_.checkpoint->note_log({sequencer_.log_begin(), storage_.log->stats().grown_bytes});
     storage_.checkpoint->start(checkpoint_signal_.begin_source());
     const auto report = log_signal_.begin_source();
     report(storage_.log->progress());  // the first write needs allocated space too
@@ -266,10 +267,13 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 }
 
 void StorageShell::discard_log() {
+    const auto stable = storage_.checkpoint->stats().stable;
     const auto zxid = sequencer_.advance_discard({.learners = feed_.log_needed(),
                                                   .backups = log_holds_.ascending(),
                                                   .log_bytes = log_stats_last_.size_bytes,
-                                                  .log_mebibytes_max = config_.backup.log_mebibytes_max});
+                                                  .log_mebibytes_max = config_.backup.log_mebibytes_max,
+                                                  .file_copies = stable.log_needed,
+                                                  .file_copies_bytes = stable.log_bytes});
     if (zxid) storage_.log->discard_through(*zxid);
 }
 
@@ -316,6 +320,9 @@ void StorageShell::on_tick() {
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_corruption();
     log_rewrites(rewrites_logged_, checkpoint.rewrites);
+    if (sequencer_.log_open()) storage_.checkpoint->note_log({sequencer_.log_begin(), now.grown_bytes});
+    if (const bool lacks = !checkpoint.stable.problem.empty(); !std::exchange(lacks_stable_logged_, lacks) && lacks)
+        log_warning("a file copy of this running server may not be restorable: {}", checkpoint.stable.problem);
     if (now.reads_failed != before.reads_failed) log_error("cannot read the log: {}", now.read_error);
 }
 

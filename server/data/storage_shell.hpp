@@ -165,6 +165,7 @@ private:
     storage::Log::Stats log_stats_last_;              // at the last tick
     storage::CheckpointStats checkpoint_stats_last_;  // after the last batch
     bool corruption_logged_ = false;
+    bool lacks_stable_logged_ = false;
     storage::RewriteStats rewrites_logged_;
     LargeNodes large_nodes_{config_.net.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
     storage::Checkpoint* loading_ = nullptr;               // the checkpoint, while open() replays the log

@@ -13,10 +13,6 @@
 namespace zabd::server {
 namespace {
 
-/// Nothing in the files tells such a copy from a fault of the disk.
-constexpr const char* kLiveCopyHint =
-    " If these files were copied from a running server, as by rsync, that is the likely cause: use zabctl backup.";
-
 std::string advice_for(const zab::Findings& found, const Config& config) {
     if (found.fault == zab::Fault::kDistrusted && !found.may_discard)
         return "It must not vote, and zabd.scrub.repair=false: start it with an empty directory";
@@ -102,9 +98,8 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     found.may_discard = config.core.zab.repairs;
     const auto repair = zab::repair_for(found);
     if (repair == kLeave) return {};
-    const auto why = why_ + (found.fault == zab::Fault::kCorrupt ? kLiveCopyHint : "");
     if (repair == kRefuse)
-        return failure(ErrorKind::kCorrupt, why + " Nothing was changed. " + advice_for(found, config));
+        return failure(ErrorKind::kCorrupt, why_ + " Nothing was changed. " + advice_for(found, config));
     const auto directory = ZABD_TRY(storage::DataDir::reclaim(config.layout(), metadata.identity));
     const storage::Generations generations(storage::real_file_system(), directory->layout(), metadata.identity,
                                            {.report = log_storage_change});
@@ -116,7 +111,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {
         log_error("{}{} Moved log and checkpoint to {}; the leader will send new ones",
-                  found.fault == zab::Fault::kCorrupt ? "the data is corrupt: " : "", why, former->string());
+                  found.fault == zab::Fault::kCorrupt ? "the data is corrupt: " : "", why_, former->string());
     } else if (found.copy == zab::IntactCopy::kInFiles) {
         log_error(
             "the data was corrupt: {} That part was not needed: the state at zxid={} is written anew. Check the "

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "server/data/restore.hpp"
 #include "storage/backup/file_reader.hpp"
+#include "storage/checkpoint/lmdb_loading.hpp"
 #include "storage/checkpoint/salvage.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/log/salvage.hpp"
@@ -108,12 +109,24 @@ Result<StoredState> read_stored_state(const storage::Layout& place) {
     if (!found) return StoredState{};
     const auto& remains = *found;
     auto checkpoint = std::make_unique<SalvagedCheckpoint>();
-    const auto read = checkpoint->read(remains.checkpoint);
+    auto read = checkpoint->read(remains.checkpoint);
     if (!read && read.error().code != ErrorKind::kCorrupt) return std::unexpected(read.error());
     const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
     const auto names = ZABD_TRY(storage::real_file_system().list_if_present(remains.log));
     const auto log = ZABD_TRY(storage::SalvagedLog::read(storage::real_file_system(), remains.log, names, stated));
 
+    // The stable checkpoint replaces an intact one if it leads further, and a damaged one if the log continues it.
+    const bool usable = read && checkpoint->intact();
+    const auto identity = log.identity() ? log.identity() : remains.identity;
+    const auto stable = storage::zxid_of_closed_checkpoint(remains.stable_checkpoint, identity.value_or(0));
+    if (stable && (usable ? log.intact_until(*stable) > log.intact_until(checkpoint->zxid())
+                          : !read || log.intact_until(*stable) >= std::min(checkpoint->zxid(), log.last()))) {
+        auto other = std::make_unique<SalvagedCheckpoint>();
+        if (other->read(remains.stable_checkpoint) && other->intact()) {
+            checkpoint = std::move(other);
+            read = {};
+        }
+    }
     if (!read || !checkpoint->intact()) {
         const auto from_zero = log.intact_until({});
         const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log.intact_until(checkpoint->zxid()));

@@ -1,8 +1,8 @@
 // Salvages everything that is intact in a stopped server's data: its checkpoint and its log, committed or not.
 //
 // Corruption in a part that is not needed loses nothing: in the log before the checkpoint, or in the checkpoint while
-// the log has every transaction. Otherwise the state ends before the first record that is lost, and lacks the nodes
-// that the checkpoint has lost, with all below them.
+// the log has every transaction since the stable checkpoint or the empty tree. Otherwise the state ends before the first
+// record that is lost, and lacks the nodes that the checkpoint has lost, with all below them.
 //
 // Effects   none, so the disk may be read-only.
 // Errors    ErrorKind::kCorrupt if no state is left; those of storage/salvageable_files.hpp and of the disk.

@@ -40,7 +40,7 @@ public:
     ThreadedCheckpoint(const CheckpointOptions& options, std::unique_ptr<LmdbStore> store, Zxid zxid)
         : directory_(options.directory),
           store_(std::move(store)),
-          rewriter_(options.rewrite, *store_),
+          rewriter_(options.rewrite, *store_, options.stable),
           writer_(options.triggers, rewriter_, zxid) {
         store_->set_watch(options.watch);
         store_->set_pause([this](double share_written) { pause_between_slices(share_written); });
@@ -106,6 +106,16 @@ public:
     void set_spare_memory(std::uint64_t bytes) override {
         const std::lock_guard lock(mutex_);
         spare_bytes_ = bytes;
+    }
+
+    void note_log(const LogGrowth& log) override {
+        {
+            const std::lock_guard lock(mutex_);
+            if (std::exchange(log_, log) == log) return;
+            log_changed_ = true;
+            asleep_ = false;
+        }
+        wake_.notify_one();
     }
 
     void stop() override {
@@ -199,7 +209,8 @@ private:
         std::unique_lock lock(mutex_);
         stats_.step = 0;
         const auto due = writer_.due();
-        if (!due && queue_.empty() && snapshots_requested_.empty() && stats_.hold == CheckpointHold::kNone) {
+        if (!due && queue_.empty() && snapshots_requested_.empty() && stats_.hold == CheckpointHold::kNone &&
+            !log_changed_) {
             asleep_ = true;
             const auto woken = [this] { return !asleep_ || stopping_; };
             if (rewrite_at_) {
@@ -228,6 +239,10 @@ private:
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         flush_due_ |= std::exchange(flush_requested_, false);
         hold_ = stats_.hold;
+        if (std::exchange(log_changed_, false)) {
+            rewriter_.note_log(*log_);
+            if (!rewrite_at_) rewrite_at_ = steady_clock::now();
+        }
         const bool continuing = !stopping_;
         const bool was_over_limit = std::exchange(over_limit_, false);
         lock.unlock();
@@ -322,6 +337,7 @@ private:
         levels_ = writer_.levels();
         stats_.corruption = writer_.corruption();
         stats_.rewrites = rewriter_.stats();
+        stats_.stable = rewriter_.stable_stats();
     }
 
     // Used by the checkpoint's thread; by the core's thread before start().
@@ -349,6 +365,8 @@ private:
     bool asleep_ = false;
     bool stopping_ = false;
     std::uint64_t spare_bytes_ = 0;
+    std::optional<LogGrowth> log_;
+    bool log_changed_ = false;  // since the thread saw it
     CheckpointLevels levels_;
     CheckpointStats stats_;
 

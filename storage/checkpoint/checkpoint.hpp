@@ -11,7 +11,7 @@
 // - A batch is written in slices with pauses, so that it does not delay the log's fsyncs. The pauses are skipped under
 //   backpressure and at shutdown.
 // - Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches, snapshots
-//   and stop() wait for one slice of that at most.
+//   and stop() wait for one slice of that at most. It renews the stable checkpoint (stable_checkpoint.hpp) likewise.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -38,6 +38,29 @@ struct RewriteOptions {
     Millis recent{120'000};                  // for how long a batch counts as recent: above CheckpointTriggers::age
 };
 
+/// See stable_checkpoint.hpp.
+struct StableOptions {
+    std::filesystem::path directory{};
+    std::filesystem::path log_directory{};
+    std::uint64_t segment_bytes = 0;           // of the log
+    std::uint64_t free_bytes_min = 256 << 20;  // on both disks. With less, there is no stable checkpoint
+};
+
+/// What the stable checkpoint must know about the log.
+struct LogGrowth {
+    Zxid begin;               // later records can be read
+    std::uint64_t bytes = 0;  // that it has taken on the disk, released or not. Never decreases
+
+    friend bool operator==(const LogGrowth&, const LogGrowth&) = default;
+};
+
+/// The part of the log that a file copy of the data directory needs.
+struct StableStats {
+    Zxid log_needed{};            // the records after this one
+    std::uint64_t log_bytes = 0;  // their size on the disk, about
+    std::string problem{};        // why there is no stable checkpoint; empty: there is one, or it is being written
+};
+
 class FileWatch;
 struct CheckpointMeta;
 
@@ -46,6 +69,7 @@ struct CheckpointOptions {
     std::uint64_t identity = 0;  // distinguishes this checkpoint from that of another directory
     CheckpointTriggers triggers{};
     RewriteOptions rewrite{};
+    StableOptions stable{};
     FileWatch* watch = nullptr;  // after its alarm the checkpoint counts as corrupt
 };
 
@@ -95,6 +119,7 @@ struct CheckpointStats {
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
     std::string corruption{};   // CheckpointWriter::corruption()
     RewriteStats rewrites{};
+    StableStats stable{};
     int pressure_percent = 0;  // see base/pressure.hpp
     CheckpointHold hold = CheckpointHold::kNone;
     std::uint64_t step = 0;  // numbers the thread's work between two waits, so it stays if the disk hangs. 0: it waits
@@ -148,6 +173,8 @@ public:
     virtual void release() = 0;
     /// Sets how much memory the checkpoint may borrow (CheckpointTriggers::bytes_borrowed).
     virtual void set_spare_memory(std::uint64_t bytes) = 0;
+    /// Call it about every tick. There is no stable checkpoint before the first call.
+    virtual void note_log(const LogGrowth& log) = 0;
     /// Writes everything that waits if the disk has space for it and there is no hold, then ends the thread.
     virtual void stop() = 0;
     /// After stop(): returns the images that were not written, so that the caller can free them later.

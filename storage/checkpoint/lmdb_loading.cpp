@@ -3,6 +3,7 @@
 #include "base/prefetch.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
 #include "storage/checkpoint/read_ahead.hpp"
+#include "storage/disk/file.hpp"
 
 #include <chrono>
 #include <string>
@@ -180,6 +181,25 @@ Result<std::optional<CheckpointMeta>> load_checkpoint(LmdbEnvironment& environme
                                                       const CheckpointVisitor& visitor) {
     auto transaction = ZABD_TRY(environment.begin(LmdbEnvironment::Access::kRead));
     return Loading(environment, visitor, std::move(transaction)).run(identity);
+}
+
+Result<std::unique_ptr<LmdbEnvironment>> open_closed_checkpoint(const std::filesystem::path& directory) {
+    const auto data = directory / "data.mdb";
+    const bool there = ZABD_TRY(real_file_system().exists(data));
+    if (!there) return std::unexpected(checkpoint_corruption(directory, "the file is missing"));
+    std::error_code error;
+    const auto bytes = std::filesystem::file_size(data, error);
+    if (error) return std::unexpected(system_error(error.value(), data, "access"));
+    if (bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is empty"));
+    return LmdbEnvironment::open_to_read(directory, bytes);
+}
+
+Result<Zxid> zxid_of_closed_checkpoint(const std::filesystem::path& directory, std::uint64_t identity) {
+    const auto environment = ZABD_TRY(open_closed_checkpoint(directory));
+    const auto transaction = ZABD_TRY(environment->begin(LmdbEnvironment::Access::kRead));
+    const auto meta = ZABD_TRY(read_meta(*environment, transaction.get()));
+    if (meta && meta->identity == identity) return meta->zxid;
+    return std::unexpected(checkpoint_corruption(directory, "it has no state of this data directory"));
 }
 
 CheckpointSummary summary_of(const CheckpointMeta& meta) {

@@ -10,8 +10,12 @@
 
 namespace zabd::storage {
 
-Rewriter::Rewriter(const RewriteOptions& options, LmdbStore& store)
-    : options_(options), store_(store), policy_(options), must_remove_spare_(has_spare(store.directory())) {}
+Rewriter::Rewriter(const RewriteOptions& options, LmdbStore& store, const StableOptions& stable)
+    : options_(options),
+      store_(store),
+      policy_(options),
+      stable_(stable),
+      must_remove_spare_(has_spare(store.directory())) {}
 
 Result<void> Rewriter::commit(const CheckpointBatch& batch) {
     auto committed = store_.commit(batch);
@@ -32,6 +36,7 @@ Result<Rewriter::Next> Rewriter::step(Instant now) {
         if (synced.error().code == ErrorKind::kNoSpace) return Next::kInASecond;
         return std::unexpected(synced.error());
     }
+    stable_.update(store_.meta(), now);
     if (copy_) {
         if (auto copied = copy_slice(now); !copied) abandon(copied.error(), now);
         return Next::kAfterPause;
@@ -40,7 +45,16 @@ Result<Rewriter::Next> Rewriter::step(Instant now) {
 }
 
 Rewriter::Next Rewriter::begin_if_due(Instant now) {
-    if (corrupt_) return Next::kAfterBatch;
+    const auto next = corrupt_ ? Next::kAfterBatch : begin_compaction_if_due(now);
+    if (next == Next::kAfterPause) return next;
+    if (!corrupt_ && store_.settled() && stable_.renew_if_due(store_.meta(), now)) {
+        if (auto begun = begin_stable(); !begun) abandon(begun.error(), now);
+        return Next::kAfterPause;
+    }
+    return stable_.waits() ? Next::kInASecond : next;
+}
+
+Rewriter::Next Rewriter::begin_compaction_if_due(Instant now) {
     const auto sizes = store_.sizes();
     if (!policy_.due(sizes, now) || !store_.settled())
         return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
@@ -53,7 +67,15 @@ Rewriter::Next Rewriter::begin_if_due(Instant now) {
     return Next::kAfterPause;
 }
 
+Result<void> Rewriter::begin_stable() {
+    for_stable_ = true;
+    ZABD_TRY(real_file_system().make_directory(spare_of(store_.directory())));
+    copy_ = ZABD_TRY(LmdbCopy::open(spare_of(store_.directory())));
+    return {};
+}
+
 Result<void> Rewriter::begin(Instant now) {
+    for_stable_ = false;
     ZABD_TRY(make_spare(store_.directory()));
     copy_ = ZABD_TRY(LmdbCopy::open(spare_of(store_.directory())));
     began_ = now;
@@ -68,6 +90,12 @@ Result<void> Rewriter::copy_slice(Instant now) {
 
 Result<void> Rewriter::finish(Instant now) {
     auto environment = ZABD_TRY(std::move(*copy_).finish(store_.meta()));
+    if (for_stable_) {
+        environment.reset();
+        copy_.reset();
+        must_remove_spare_ = true;
+        return stable_.replace(spare_of(store_.directory()), store_.meta().zxid, now);
+    }
     const auto before = store_.sizes();
     ZABD_TRY(store_.exchange_with(std::move(environment)));
     copy_.reset();
@@ -102,6 +130,7 @@ void Rewriter::abandon(const Error& reason, Instant now) {
     copy_.reset();
     must_remove_spare_ = true;
     corrupt_ = corrupt_ || reason.code == ErrorKind::kCorrupt;
+    if (for_stable_) return stable_.note_failure(reason, now);
     stats_.last_error = reason.where;
     policy_.note_failure(now);
 }

@@ -11,6 +11,8 @@
 //
 // A rewrite begins only if the copy leaves space for the log and for the checkpoint's next extension. It is abandoned
 // when that space is gone, or a batch finds none.
+//
+// A new stable checkpoint (stable_checkpoint.hpp) is such a copy too, with another destination.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,6 +21,7 @@
 #include "storage/checkpoint/lmdb_copy.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/rewrite_policy.hpp"
+#include "storage/checkpoint/stable_checkpoint.hpp"
 #include "storage/checkpoint/writer.hpp"
 
 #include <cstdint>
@@ -36,16 +39,20 @@ public:
     };
 
     /// `store` must outlive the object.
-    Rewriter(const RewriteOptions& options, LmdbStore& store);
+    Rewriter(const RewriteOptions& options, LmdbStore& store, const StableOptions& stable = {});
 
     Result<void> commit(const CheckpointBatch& batch) override;
     [[nodiscard]] std::uint64_t size_bytes() const override { return store_.size_bytes(); }
 
     Result<Next> step(Instant now);
     [[nodiscard]] const RewriteStats& stats() const { return stats_; }
+    void note_log(const LogGrowth& log) { stable_.note_log(log); }
+    [[nodiscard]] StableStats stable_stats() const { return stable_.stats(); }
 
 private:
     Next begin_if_due(Instant now);
+    Next begin_compaction_if_due(Instant now);
+    Result<void> begin_stable();
     Result<void> begin(Instant now);
     Result<void> copy_slice(Instant now);
     Result<void> finish(Instant now);
@@ -57,8 +64,10 @@ private:
     RewriteOptions options_;
     LmdbStore& store_;
     RewritePolicy policy_;
+    StableCheckpoint stable_;
     std::optional<LmdbCopy> copy_;
-    Instant began_{};  // of the copy
+    bool for_stable_ = false;  // the last copy is not for a compaction
+    Instant began_{};          // of the copy
     Instant last_step_{};
     bool must_remove_spare_;
     bool corrupt_ = false;           // no rewrite begins any more

@@ -1,6 +1,7 @@
 #include "storage/checkpoint/salvage.hpp"
 
 #include "storage/checkpoint/lmdb_head.hpp"
+#include "storage/checkpoint/lmdb_loading.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
 #include "storage/disk/file.hpp"
 
@@ -150,11 +151,7 @@ private:
 };
 
 Result<SalvagedCheckpoint> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
-    std::error_code error;
-    const auto bytes = fs::file_size(directory / "data.mdb", error);
-    if (error) return std::unexpected(system_error(error.value(), directory / "data.mdb", "access"));
-    if (bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is empty"));
-    const auto environment = ZABD_TRY(LmdbEnvironment::open_to_read(directory, bytes));
+    const auto environment = ZABD_TRY(open_closed_checkpoint(directory));
     return CheckpointSalvage(*environment, visitor).run();
 }
 

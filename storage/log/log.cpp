@@ -164,6 +164,8 @@ public:
           reader_(writer_.segments()),
           zxid_appended_(writer_.segments().zxid_last()) {
         stats_.size_bytes = writer_.segments().size_bytes();
+        const auto usual_bytes = options.retain_bytes + 2 * options.segment_bytes;  // with the current and the next one
+        stats_.grown_bytes = stats_.size_bytes - std::min(stats_.size_bytes, usual_bytes);
     }
     ~ThreadedLog() override { stop(); }
     ThreadedLog(const ThreadedLog&) = delete;
@@ -326,7 +328,10 @@ private:
     void count_start(std::span<const LogRecord> batch, steady_clock::time_point start) {
         stats_.records += batch.size();
         stats_.sync_records.add(batch.size());
-        for (const auto& record : batch) stats_.bytes += record.txn.size();
+        std::uint64_t bytes = 0;
+        for (const auto& record : batch) bytes += record.txn.size();
+        stats_.bytes += bytes;
+        stats_.grown_bytes += to_block_end(kBatchHeaderBytes + batch.size() * kRecordHeaderBytes + bytes);
         sync_began_ = start;
     }
 

@@ -103,6 +103,9 @@ public:
         std::uint64_t sync_us_sum = 0;
         std::uint64_t sync_us_now = 0;  // how long the running fsync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
+        /// Of all batches since the start, in whole blocks, and of the closed segments that the start found beyond
+        /// LogOptions::retain_bytes.
+        std::uint64_t grown_bytes = 0;
         std::uint64_t reads_failed = 0;
         std::uint64_t reads_corrupt = 0;  // those of them that found corruption or a bad block
         std::string read_error{};         // of the last failed read, with file and offset

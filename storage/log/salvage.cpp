@@ -51,17 +51,21 @@ void SalvagedLog::add_segment(std::uint64_t number, std::string_view content, bo
     const auto batches_before = batches_.size();
     std::vector<RecordView> records;
     std::uint64_t end = kBlockBytes;
+    lacks_file_ = lacks_file_ || !follows_former;
     for (auto at = end; at < content.size(); at = std::max(at + kBlockBytes, end)) {
         const auto batch = decode_batch_header(content, id, at);
         if (!batch) continue;
         std::optional<std::uint64_t> broken_at;
         decode_batch_body(content, *batch, records, broken_at);
+        const bool follows_damage = at == end && batches_.size() != batches_before && !batches_.back().intact;
+        if (std::exchange(lacks_file_, false) || follows_damage) damaged_until_ = batch->before.zxid;
         batches_.push_back({*batch, records.empty() ? batch->before.zxid : records.back().zxid, !broken_at});
         end = batch->end();
     }
     const bool has_batch = batches_.size() != batches_before;
     const bool is_ours = header ? header->id == id : has_batch || number != 1;
     const bool uncut = (header && content.size() >= header->bytes) || end + kBlockBytes <= content.size();
+    lacks_file_ = lacks_file_ || !is_ours || !uncut;
     has_intact_end_ = is_ours && uncut && (has_batch || number == 1 || (follows_former && has_intact_end_));
 }
 

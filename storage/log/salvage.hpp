@@ -32,6 +32,9 @@ public:
     [[nodiscard]] bool has_intact_end() const { return has_intact_end_; }
     /// The last zxid that intact records reach from `after` without a gap.
     [[nodiscard]] Zxid intact_until(Zxid after) const;
+    /// A copier may read the end of the log before the server has written it, and later parts afterwards. True if a gap
+    /// after this zxid has another cause: a missing or truncated segment, or a damaged batch right before an intact one.
+    [[nodiscard]] bool is_damaged_after(Zxid zxid) const { return damaged_until_ > zxid; }
     /// Visits the records from `after` up to intact_until(after).
     Result<void> replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const;
 
@@ -58,6 +61,8 @@ private:
     std::vector<Batch> batches_;  // in the order in which they were written
     Zxid last_;
     bool has_intact_end_ = false;
+    bool lacks_file_ = false;  // or a part of one, after the last batch so far
+    Zxid damaged_until_;
 };
 
 }  // namespace zabd::storage

@@ -25,3 +25,15 @@ TEST_CASE("past its limit, the log is first dropped for the slowest backup alone
                                         .log_mebibytes_max = 100};
     CHECK(LogRetention().advance(Zxid::of(1, 9), readers, false) == Zxid::of(1, c.discarded));
 }
+
+TEST_CASE("file copies keep the log unless the disk is full, and cost the archive nothing", "[server][policy]") {
+    LogRetention::Readers readers{.backups = {Zxid::of(1, 5)},
+                                  .log_bytes = 300 << 20,
+                                  .log_mebibytes_max = 100,
+                                  .file_copies = Zxid::of(1, 2),
+                                  .file_copies_bytes = 250 << 20};
+    CHECK(LogRetention().advance(Zxid::of(1, 9), readers, false) == Zxid::of(1, 2));
+    CHECK(LogRetention().advance(Zxid::of(1, 9), readers, true) == Zxid::of(1, 9));
+    readers.file_copies = Zxid::of(1, 8);
+    CHECK(LogRetention().advance(Zxid::of(1, 9), readers, false) == Zxid::of(1, 5));
+}
