@@ -188,6 +188,8 @@ Result<void> rebuild_file_copy(const Generations& generations, const Report& rep
     ZABD_TRY(generations.mark_for_quarantine(state.generation));
     ++state.generation;
     ZABD_TRY(hard_state->save(state));
+    // Otherwise each start that fails later, as for its configuration, would write another generation.
+    ZABD_TRY(files.remove(generations.layout().running_mark()));
     if (report)
         report(generations.layout().home().string() +
                " is a file copy of a running or crashed server: it continues at zxid=" + hex(base->reach));

@@ -108,7 +108,9 @@ def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib
         eventually((server.data_dir / "zabd/archive-position").exists)
         archive.rename(tmp_path / "away")
         create(server, "/a", "/b", "/c", data=bytes(900_000))
-        server.restart()
+        server.stop()
+        shutil.rmtree(server.data_dir / "zabd/stable", ignore_errors=True)      # it would keep the log too
+        server.start()
         server.await_in_log("(?s)stopped.*cannot archive")
         eventually(lambda: metric(server, "zabd_archive_failures_total") > 3)
         eventually(lambda: not (server.data_dir / "zabd/log/0000000000000001.log").exists())

@@ -130,9 +130,14 @@ def with_checkpoint(tmp_path):
     with server:
         create(server, "/early", "/early/child", *(f"/n{number}" for number in range(300)), data=b"DATA" * 25)
         create(server, *(f"/large{number}" for number in range(4)), data=bytes(900_000))
+        with session(server) as link:
+            def first_segment_is_gone():
+                link.result(Op.SET_DATA, set_data("/large0", bytes(900_000)))
+                await_checkpoint(server)
+                return not (server.data_dir / "zabd/log/0000000000000001.log").exists()
+            eventually(first_segment_is_gone)
         create(server, "/last", data=b"in the log and in the checkpoint")
         await_checkpoint(server)
-    assert not (server.data_dir / "zabd/log/0000000000000001.log").exists()
     return server.server
 
 
@@ -158,8 +163,17 @@ def test_damage_that_is_not_needed_stops_neither_start_nor_export(tmp_path):
     zabd("export", "--from", server.data_dir / "zabd/quarantine-1", "--to", tmp_path / "from the quarantine")
 
 
+def test_the_stable_checkpoint_replaces_a_corrupt_one(tmp_path):
+    server = with_checkpoint(tmp_path)
+    expected = start_once(server).state
+    zero_page(server.data_dir / "zabd/checkpoint/data.mdb", b"n150")
+    start = start_once(server)
+    assert start.state == expected and "That part was not needed" in start.log
+
+
 def test_recover_names_the_nodes_that_a_page_took_with_it(tmp_path):
     server = with_checkpoint(tmp_path)
+    shutil.rmtree(server.data_dir / "zabd/stable")
     zero_page(server.data_dir / "zabd/checkpoint/data.mdb", b"n150")
     assert start_once(server).code == 3
     assert "zabd recover can save" in zabd("export", "--from", server.data_dir, "--to", tmp_path / "x", code=3).stderr

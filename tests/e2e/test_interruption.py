@@ -129,10 +129,10 @@ def test_recovery(interruptions, tmp_path):
         assert any(server.data_dir.glob("zabd/quarantine-*/log/*.log"))
 
 
-def start_again_and_again(interruptions, server, tmp_path, check, lone=True):
-    put_back(server.data_dir, tmp_path / "before")
+def start_again_and_again(interruptions, server, tmp_path, check, lone=True, as_file_copy=False):
+    put_back(server.data_dir, tmp_path / "before", as_file_copy)
     for environment in interruptions.below(server.data_dir):
-        put_back(tmp_path / "before", server.data_dir)
+        put_back(tmp_path / "before", server.data_dir, as_file_copy)
         interruptions.start(server, environment)
         check(start_once(server, lone))
 
@@ -147,6 +147,17 @@ def test_adoption(interruptions, tmp_path):
         assert start.state == expected, start.log
 
     start_again_and_again(interruptions, server, tmp_path, check)
+
+
+def test_first_start_on_a_file_copy(interruptions, tmp_path):
+    server = releases.lone_server(tmp_path, releases.ROOT / "0.2.0/lone.tar.xz")
+    expected = start_once(server).state
+
+    def check(start):
+        assert start.state == expected, start.log
+        assert any(server.data_dir.glob("zabd/quarantine-*/log/*.log"))
+
+    start_again_and_again(interruptions, server, tmp_path, check, as_file_copy=True)
 
 
 @pytest.mark.parametrize("role", ["lone", "member"])

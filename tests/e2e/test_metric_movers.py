@@ -7,6 +7,7 @@ import collections
 import contextlib
 import pathlib
 import re
+import shutil
 import socket
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -368,7 +369,9 @@ def test_the_archive_is_away(start, meter, tmp_path):
     eventually((server.data_dir / "zabd/archive-position").exists)
     archive.rename(tmp_path / "away")
     create(server, "/a", "/b", "/c", data=bytes(900_000))
-    server.restart()
+    server.stop()
+    shutil.rmtree(server.data_dir / "zabd/stable", ignore_errors=True)      # it would keep the log too
+    server.start()
     eventually(lambda: metric(server, "zabd_archive_failures_total") > 3)
     meter.read(server)
     eventually(lambda: not (server.data_dir / "zabd/log/0000000000000001.log").exists())

@@ -27,7 +27,7 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
         eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 2)
         ensemble.kill(2)
         shutil.copytree(ensemble[2].data_dir, tmp_path / "copy", ignore=lambda place, names: [
-            name for name in names if pathlib.Path(place, name).is_socket()])
+            name for name in names if pathlib.Path(place, name).is_socket() or name == "running.log"])
         create(ensemble[ensemble.await_leader()], "/after-the-copy")
         eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 1)
         ensemble.launch(2)
