@@ -165,7 +165,7 @@ def test_repair(role, interruptions, tmp_path):
     file, lone = releases.ROOT / f"0.2.0/{role}.tar.xz", role == "lone"
     server = releases.lone_server(tmp_path, file) if lone else releases.ensemble_with(tmp_path, file)[1]
     expected = start_once(server, lone).state
-    flip(next(server.data_dir.glob("zabd/checkpoint*/head")), b"zabdhead")
+    flip(min(server.data_dir.glob("zabd/checkpoint*/head")), b"zabdhead")
 
     def check(start):
         assert start.state == (expected if lone else "zxid=0x0"), start.log

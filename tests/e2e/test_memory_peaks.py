@@ -80,7 +80,7 @@ def test_a_full_member_gets_a_snapshot_that_breaks_off_once(tmp_path: pathlib.Pa
                 written_mib += 1
 
         member, stall = WithAdmin(ensemble[away], harness.free_port()), tmp_path / "stall"
-        [checkpoint] = member.data_dir.glob("zabd/checkpoint*")
+        [checkpoint] = (one for one in member.data_dir.glob("zabd/checkpoint*") if one.suffix != ".tmp")
         stall.write_text(f"fdatasync checkpoint.{int(checkpoint.suffix[1:] or 0) + 1}")
         member.write_config(**admin_config(member.admin_port))
         member.add_environment(LD_PRELOAD=os.environ["ZABD_STALLING_SHIM"], ZABD_STALL_FILE=str(stall))

@@ -390,7 +390,7 @@ def rewrite_corrupt_files(site, commands):
     """The log is complete, so that even a kill must lose nothing."""
     create(site[1], "/rotten", data=b"these bytes rot")
     site[1].restart()
-    flip(next(site[1].data_dir.glob("zabd/checkpoint*/data.mdb")), b"these bytes rot")
+    flip(min(site[1].data_dir.glob("zabd/checkpoint*/data.mdb")), b"these bytes rot")
     site[1].await_in_log("the scrubber found corruption")
     site.type(1, commands)
     site.expect("these bytes rot" in site.type(1, "zabctl get /rotten"))

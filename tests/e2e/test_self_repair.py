@@ -55,7 +55,7 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
 def rot(server: harness.Server, pattern: str) -> None:
     """In a node with pages of its own, which later batches of the checkpoint do not write again."""
     create(server, "/precious", data=PRECIOUS + bytes(10_000))
-    file = max(server.data_dir.glob(pattern))
+    file = max(one for one in server.data_dir.glob(pattern) if one.parent.suffix != ".tmp")
     eventually(lambda: PRECIOUS in file.read_bytes())
     flip(file, PRECIOUS)
     server.await_in_log("the scrubber found corruption")
