@@ -10,7 +10,7 @@ import harness
 from waiting import eventually
 
 RECOVERED = re.compile(r"recovered (zxid=\S+) (nodes=\d+) ")
-NO_DATA = ("lock", "lock.mdb", "running.log", "figures", "slow-requests")
+NO_DATA = ("lock", "lock.mdb", "running.log", "figures", "slow-requests", "log.+7fffffffffffffff")
 ZEROS = bytes(1 << 16)
 
 
@@ -46,7 +46,8 @@ def put_back(copy: pathlib.Path, directory: pathlib.Path, as_file_copy: bool = F
     """Unless `as_file_copy`, a start treats the files as those of its own crash."""
     shutil.rmtree(directory, ignore_errors=True)
     shutil.copytree(copy, directory, copy_function=_copy_file, ignore=lambda place, names: [
-        name for name in names if pathlib.Path(place, name).is_socket() or (name == "running.log" and not as_file_copy)])
+        name for name in names
+        if pathlib.Path(place, name).is_socket() or (name == "running.log" and not as_file_copy)])
 
 
 def _copy_file(source: str, target: str) -> None:

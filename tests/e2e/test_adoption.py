@@ -62,7 +62,7 @@ def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("past", ["in-place", "by-0.6.0", "by-the-script-of-0.6.0", "files-deleted", "import", "restore"])
+@pytest.mark.parametrize("past", ["in-place", "by-0.6.0", "by-script-0.6.0", "files-deleted", "import", "restore"])
 def test_zookeeper_gets_zabds_directory_only_through_an_export(tmp_path: pathlib.Path, past: str) -> None:
     keys: dict[str, object] = {**SETTINGS, "dataDir": tmp_path / "data"}
     java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
@@ -75,7 +75,7 @@ def test_zookeeper_gets_zabds_directory_only_through_an_export(tmp_path: pathlib
         ours.start().stop()
     if past.endswith("0.6.0"):
         (old / FENCE).unlink()
-    if past == "by-the-script-of-0.6.0":
+    if past == "by-script-0.6.0":
         old.rename(old.with_name("version-2.zookeeper"))
         (ours.data_dir / "zabd-adopted").unlink()
     if past == "files-deleted":

@@ -41,18 +41,24 @@ class Busy:
             self._link.result(Op.SET_DATA, wire.set_data(f"/{n % NODES}", value_of(n)))
         self.writes += count
 
+    def write_until(self, reached: Callable[[], bool]) -> None:
+        def attempt() -> bool:
+            self.write(5)
+            return reached()
+        eventually(attempt)
+
     def renew_stable_checkpoint(self) -> None:
         def stamp() -> list[int]:
             return [file.stat().st_mtime_ns for file in self.server.data_dir.glob("zabd/stable*/data.mdb")]
         before = stamp()
-        eventually(lambda: self.write(5) or stamp() != before)
+        self.write_until(lambda: stamp() != before)
 
 
 @contextlib.contextmanager
 def busy_server(directory: pathlib.Path, **keys: object) -> Iterator[Busy]:
     with harness.zabd(directory, {**BUSY, **keys}) as server, wire.open_session(server, timeout_ms=600_000) as link:
         busy = Busy(server, link)
-        eventually(lambda: busy.renew_stable_checkpoint() or not any(directory.rglob("0000000000000001.log")))
+        busy.write_until(lambda: not any(directory.glob("data*/zabd/log/0000000000000001.log")))
         yield busy
 
 
@@ -89,8 +95,8 @@ def copy_slowly(busy: Busy, target: pathlib.Path, order: Callable[[Files], Files
     copy_all([path for root in roots for path in root.rglob("*")] if lists_ahead else roots)
 
 
-def with_parts_first(*parts: str) -> Callable[[Files], Files]:
-    return lambda paths: sorted(paths, key=lambda path: ([part not in (path.name, path.parent.name) for part in parts], path))
+def directory_first(name: str) -> Callable[[Files], Files]:
+    return lambda paths: sorted(paths, key=lambda path: (name not in (path.name, path.parent.name), path))
 
 
 @pytest.mark.parametrize("lists_ahead", [True, False], ids=["as-rsync", "as-tar"])
@@ -98,7 +104,7 @@ def with_parts_first(*parts: str) -> Callable[[Files], Files]:
 def test_a_start_on_a_slow_copy_has_all_earlier_writes(tmp_path: pathlib.Path, first: str, lists_ahead: bool) -> None:
     with busy_server(tmp_path / "live") as busy:
         at_start = busy.writes
-        copy_slowly(busy, tmp_path / "copy", with_parts_first(first), lists_ahead)
+        copy_slowly(busy, tmp_path / "copy", directory_first(first), lists_ahead)
     with harness.zabd(tmp_path / "copy") as restored:
         writes = writes_in(restored)
         assert at_start <= writes <= busy.writes
@@ -162,7 +168,7 @@ def test_damage_that_copying_does_not_explain_is_refused(tmp_path: pathlib.Path,
 def test_recover_and_export_read_a_copy(tmp_path: pathlib.Path) -> None:
     with busy_server(tmp_path / "live") as busy:
         at_start = busy.writes
-        copy_slowly(busy, tmp_path / "copy", with_parts_first("checkpoint"))
+        copy_slowly(busy, tmp_path / "copy", directory_first("checkpoint"))
     shutil.copytree(tmp_path / "copy", tmp_path / "other")
     exported, recovered = harness.zabd(tmp_path / "exported"), harness.zabd(tmp_path / "other")
     zabd("export", "--from", tmp_path / "copy/data", "--to", exported.data_dir)
@@ -179,7 +185,7 @@ def test_a_member_catches_up_from_its_copy(tmp_path: pathlib.Path) -> None:
         with session(member) as link:
             busy = Busy(member, link)
             busy.renew_stable_checkpoint()
-            copy_slowly(busy, tmp_path / "copy", with_parts_first("log"))
+            copy_slowly(busy, tmp_path / "copy", directory_first("log"))
         ensemble.kill(number)
         shutil.rmtree(member.data_dir)
         (tmp_path / "copy/data").rename(member.data_dir)
@@ -193,7 +199,7 @@ def test_the_log_is_released_unless_somebody_reads_the_stable_checkpoint(tmp_pat
     with busy_server(tmp_path) as busy:
         home = busy.server.data_dir / "zabd"
         newest = max(home.glob("log/*.log"))
-        eventually(lambda: busy.write() or not newest.exists())
+        busy.write_until(lambda: not newest.exists())
         (home / "stable/data.mdb").read_bytes()
         newest = max(home.glob("log/*.log"))
         for _ in range(10):
