@@ -6,7 +6,7 @@
 #include "storage/format_file.hpp"
 #include "storage/recovery.hpp"
 #include "storage/zookeeper/directory.hpp"
-#include "storage/zookeeper/fence.hpp"
+#include "storage/zookeeper_fence.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <fnmatch.h>

@@ -8,7 +8,7 @@
 // - Epochs and session ids are kept, so the new directory continues the same server or ensemble member.
 //
 // Effects   reads FROM, and creates TO (storage/new_directory.hpp) complete and durable, or not at all. ZooKeeper
-//           cannot start in TO (storage/zookeeper/fence.hpp).
+//           cannot start in TO (storage/zookeeper_fence.hpp).
 // Errors    ErrorKind::kBadConfig for a wrong FROM or TO; ErrorKind::kCorrupt, with file and byte, for corruption and
 //           for missing transactions; ErrorKind::kInUse while ZooKeeper runs in FROM; errors of the disk.
 #pragma once

@@ -1,5 +1,5 @@
 // In-place migration: when zabd starts on ZooKeeper's own data directory, it imports the state into zabd/, beside
-// version-2, whose files are kept. Before it serves, the caller fences ZooKeeper (storage/zookeeper/fence.hpp).
+// version-2, whose files are kept. Before it serves, the caller fences ZooKeeper (storage/zookeeper_fence.hpp).
 //
 // storage::Layout::migration_marker() is empty during the import, so that a crash leads to another import. Then it
 // lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.

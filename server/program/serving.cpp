@@ -17,7 +17,7 @@
 #include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
-#include "storage/zookeeper/fence.hpp"
+#include "storage/zookeeper_fence.hpp"
 
 #include <unistd.h>
 

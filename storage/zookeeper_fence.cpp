@@ -1,4 +1,4 @@
-#include "storage/zookeeper/fence.hpp"
+#include "storage/zookeeper_fence.hpp"
 
 #include "storage/disk/file.hpp"
 #include "storage/zookeeper/directory.hpp"
