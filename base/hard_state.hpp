@@ -6,7 +6,9 @@
 #include "base/timeline.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -19,6 +21,15 @@ using ClusterSecret = std::array<unsigned char, kClusterSecretBytes>;
 /// Whether a server has the operations of wire/keeper.hpp. Without an entry, that is unknown.
 using KeeperSupport = std::map<ServerId, bool>;
 inline constexpr std::size_t kKeeperSupportMax = 120;  // entries that can be stored
+
+/// A file copy may lack promises and transactions that the server has acknowledged since it was taken.
+enum class Provenance : std::uint8_t {
+    kOwn,           // or synchronised since
+    kCopy,          // see storage/origin.hpp
+    kCopyPromised,  // it has accepted an epoch since
+};
+
+inline constexpr std::chrono::seconds kFormerTimeoutMax{(1 << 14) - 1};  // that can be stored
 
 struct HardState {
     Epoch accepted_epoch = 0;  // highest that this server promised to take part in; it refuses lower ones
@@ -41,6 +52,9 @@ struct HardState {
     bool fenced = false;  // this history has met its successor (zab/succession.hpp)
     /// Of the other members (zab/peer_reports.hpp). It may be lost, for example in a downgrade.
     KeeperSupport keeper_support{};
+    Provenance provenance = Provenance::kOwn;
+    /// The longest timeout among the sessions that the restore of this history has ended.
+    std::chrono::seconds former_timeout{0};
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

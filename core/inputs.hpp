@@ -165,6 +165,7 @@ struct Compact {
     std::size_t nodes = 1;
 };
 
+using zab::ArchiveRead;
 using zab::CheckpointStep;
 using zab::DiskFull;
 using zab::HardStateSaved;
@@ -177,7 +178,7 @@ using zab::SnapshotInstalled;
 
 using StorageInputs = TypeGroup<LogRecovered, LogSpaceLeft, Backpressure, FlushImages, FilesChecked, MemoryLeft,
                                 Compact, CheckpointStep, DiskFull, HardStateSaved, LogBegins, LogDurable, LogRead,
-                                LogReportsDelayed, LogTruncated, SnapshotInstalled>;
+                                LogReportsDelayed, LogTruncated, SnapshotInstalled, ArchiveRead>;
 
 // --- peers -----------------------------------------------------------------------------------------------------------
 

@@ -5,7 +5,6 @@
 #include "server/config/derived_options.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
-#include "server/maintenance/rollback_check.hpp"
 #include "server/policy/flush_plan.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
@@ -36,9 +35,8 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
-    HardState hard_state;
-    std::optional<RollbackCheck> archive;
-    if (!hot) archive.emplace(config_);
+    const bool is_hot = hot.has_value();
+    bool awaits_archive = false;
     const bool preloaded = hot && hot->preloaded;
     std::vector<core::LogRecovered> group;
     const auto on_record = [&](core::LogRecovered record) {
@@ -53,15 +51,10 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
         options.zab.repaired_at = repairs_.last_at();
         std::random_device device;
         options.zab.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
-        hard_state = recovered.hard_state;
-        if (archive) options.zab.archived = archive->archived_branches(hard_state, recovered.zxid);
-        if (archive && recovered.zxid == Zxid{}) {
-            options.zab.bootstrap.archived = archive->highest_archived();
-            options.zab.bootstrap.set_aside =
-                storage::holds_former_member(storage::real_file_system(), config_.layout()).value_or(true);
-            if (storage::real_file_system().exists(config_.layout().file(storage::SideFile::kFounder)) == true)
-                options.zab.bootstrap.allowed = options.zab.bootstrap.needs_all = true;
-        }
+        gather_evidence(recovered, options.zab);
+        // A server that votes alone waits before its core starts, so that it serves once it reports to be ready.
+        awaits_archive = !is_hot && votes_alone(config_, recovered.hard_state.members);
+        if (awaits_archive || is_hot) options.zab.evidence.wait = Millis(0);
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
@@ -74,7 +67,8 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
-    if (archive) ZABD_TRY(archive->check_sole_voter(hard_state, core_->inspect().status().zxid_proposed));
+    if (awaits_archive) lookout_->await(ArchiveLookout::Until::kRead, zab::kArchiveWait);
+    for (auto& read : lookout_->take()) core_.restore(std::move(read));
     if (config_.peer_lines()) open_peers();
     maintenance_.emplace(io_, config_, data_, repairs_);
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
@@ -84,6 +78,16 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
              status.nodes, status.sessions, records, storage_.torn_bytes());
     memory_.log_limit();
     return {};
+}
+
+void Shells::gather_evidence(const core::Recovered& recovered, zab::Options& options) {
+    const auto server = starting_server(config_, recovered.hard_state, recovered.zxid);
+    lookout_.emplace(config_, server);
+    options.evidence = {.archived = server.ends_with({}), .archives = lookout_->archives()};
+    if (recovered.hard_state.has_history) return;
+    auto& files = storage::real_file_system();
+    options.evidence.set_aside = storage::data_set_aside(files, config_.layout()).value_or(config_.data_dir);
+    if (files.exists(config_.layout().file(storage::SideFile::kFounder)) == true) options.autocreate = true;
 }
 
 /// Empties `records`.
@@ -139,9 +143,10 @@ Result<void> Shells::listen(bool inherits_plain) {
 
 // --- time ------------------------------------------------------------------------------------------------------------
 
-/// Each batch begins with the time (CoreDriver), so this ends the open batch and runs a new one with a single input.
+/// Each batch begins with the time (CoreDriver), so this ends the open batch and runs a new one.
 void Shells::update_time() {
     finish_batch();
+    for (auto& read : lookout_->take()) submit(std::move(read));
     submit(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
     if (peers_) submit(core::PlaintextPort{exposes_plain_port(config_)});
     finish_batch();
@@ -359,6 +364,7 @@ void Shells::finish_checkpoint() {
 }
 
 void Shells::close() {
+    lookout_.reset();
     maintenance_->stop();
     health_.stop();
     log_info("stopped zxid={}", hex(core_->inspect().status().zxid_applied));

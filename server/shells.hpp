@@ -19,6 +19,7 @@
 #include "server/feed/core_feed.hpp"
 #include "server/feed/queries.hpp"
 #include "server/feed/runtime_observer.hpp"
+#include "server/maintenance/archive_lookout.hpp"
 #include "server/maintenance/maintenance_shell.hpp"
 #include "server/maintenance/repairs.hpp"
 #include "server/memory/memory_shell.hpp"
@@ -153,6 +154,7 @@ private:
         Shells& shells_;
     };
 
+    void gather_evidence(const core::Recovered& recovered, zab::Options& options);
     void replay(std::vector<core::LogRecovered>& records);
     void open_peers();
     void flush();
@@ -205,6 +207,7 @@ private:
     ClientPorts client_ports_{config_, warnings_};
     DataAccess data_{config_, queries_, storage_,
                      [this](DataAccess::Work work) { return owner_.reopen(std::move(work)); }};
+    std::optional<ArchiveLookout> lookout_;
     std::optional<MaintenanceShell> maintenance_;
     HealthShell health_{config_};
     Recovery recovery_;

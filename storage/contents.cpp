@@ -1,6 +1,7 @@
 #include "storage/contents.hpp"
 
 #include "storage/checkpoint/spare_directory.hpp"
+#include "storage/hard_state.hpp"
 #include "storage/log/format.hpp"
 #include "storage/zookeeper/directory.hpp"
 
@@ -32,12 +33,29 @@ Result<std::vector<Layout>> quarantines_in(Volume& files, const Layout& layout) 
     return quarantines;
 }
 
-Result<bool> holds_former_member(Volume& files, const Layout& layout) {
-    const auto names = ZABD_TRY(files.list_if_present(layout.root()));
-    return std::ranges::any_of(names, [&](const auto& name) {
-        const auto home = layout.root() / name;
-        return home != layout.home() && files.exists(Layout::of_homes(home, home).members()).value_or(false);
-    });
+Result<std::filesystem::path> data_set_aside(Volume& files, const Layout& layout) {
+    const auto has_served = [&](const std::filesystem::path& home) {
+        const auto former = Layout::of_homes(home, home);
+        if (const auto found = read_hard_state(files, former.hard_state()))
+            return found->newest.state.has_history || found->newest.state.current_epoch != 0;
+        return holds_data(files, former).value_or(false) || holds_data(files, home).value_or(false);
+    };
+    for (const auto& side : layout.sides()) {
+        const auto names = ZABD_TRY(files.list_if_present(side.root()));
+        for (const auto& name : names) {
+            const auto entry = side.root() / name;
+            const bool is_retired = entry.string().starts_with(side.retired_standalone().string());
+            if (entry != side.home() && !is_retired && has_served(entry)) return entry;
+        }
+        // There `mv zabd.old zabd` puts them, once a start has created zabd/ anew.
+        const auto inside = ZABD_TRY(files.list_if_present(side.home()));
+        for (const auto& name : inside) {
+            const auto entry = side.home() / name;
+            if (files.exists(Layout::of_homes(entry, entry).format()).value_or(false) && has_served(entry))
+                return entry;
+        }
+    }
+    return std::filesystem::path();
 }
 
 Result<std::size_t> count_segments(Volume& files, const std::filesystem::path& log) {

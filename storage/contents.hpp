@@ -20,8 +20,9 @@ namespace zabd::storage {
 Result<std::set<Generation>> generations_in(Volume& files, const Layout& layout);
 /// Newest first.
 Result<std::vector<Layout>> quarantines_in(Volume& files, const Layout& layout);
-/// Whether the dataDir has a member's renamed home, such as zabd.old. Skips what it may not read, such as lost+found.
-Result<bool> holds_former_member(Volume& files, const Layout& layout);
+/// Former data of zabd or ZooKeeper beside a home, such as zabd.old. Empty: there are none. Skips what it may not read,
+/// such as lost+found.
+Result<std::filesystem::path> data_set_aside(Volume& files, const Layout& layout);
 Result<std::size_t> count_segments(Volume& files, const std::filesystem::path& log);
 /// The newest generation that was ever complete: a generation's log is created last.
 Result<std::optional<Generation>> newest_with_log(Volume& files, const Layout& layout);

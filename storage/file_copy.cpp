@@ -1,6 +1,5 @@
 #include "storage/file_copy.hpp"
 
-#include "base/system/descriptor.hpp"
 #include "base/text.hpp"
 #include "storage/checkpoint/lmdb_head.hpp"
 #include "storage/checkpoint/lmdb_loading.hpp"
@@ -8,10 +7,6 @@
 #include "storage/log/salvage.hpp"
 #include "storage/log/writer.hpp"
 #include "storage/recovery.hpp"
-
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <functional>
@@ -23,14 +18,6 @@
 namespace zabd::storage {
 
 namespace {
-
-/// Empty if the file is missing.
-std::string birth_line_of(const std::filesystem::path& file) {
-    struct statx status{};
-    if (::statx(AT_FDCWD, file.c_str(), 0, STATX_BTIME | STATX_INO, &status) != 0) return {};
-    if ((status.stx_mask & STATX_BTIME) == 0) return "inode " + std::to_string(status.stx_ino) + "\n";
-    return "born " + std::to_string(status.stx_btime.tv_sec) + " " + std::to_string(status.stx_btime.tv_nsec) + "\n";
-}
 
 /// A checkpoint in the copy, or the empty tree.
 struct CopiedBase {
@@ -148,24 +135,6 @@ private:
 };
 
 }  // namespace
-
-RunningMark::RunningMark(const Layout& layout) : layout_(layout) {
-    const auto file = layout_.running_mark();
-    (void)::unlink(file.c_str());
-    const Descriptor descriptor(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
-    const auto line = birth_line_of(file);
-    if (descriptor.valid()) (void)!::write(descriptor.get(), line.data(), line.size());
-}
-
-/// If somebody has replaced the directory with a copy, the mark is that of the copy.
-RunningMark::~RunningMark() {
-    if (!was_copied(layout_)) (void)::unlink(layout_.running_mark().c_str());
-}
-
-bool RunningMark::was_copied(const Layout& layout) {
-    const auto line = read_file(real_file_system(), layout.running_mark()).value_or("");
-    return line.ends_with('\n') && line != birth_line_of(layout.running_mark());  // a power cut may leave it unwritten
-}
 
 Result<void> rebuild_file_copy(const Generations& generations, const Report& report) {
     auto& files = generations.files();

@@ -12,29 +12,8 @@
 
 #include "base/result.hpp"
 #include "storage/generations.hpp"
-#include "storage/layout.hpp"
 
 namespace zabd::storage {
-
-/// Layout::running_mark() exists while this object does. The file holds its own time of birth, or its inode number
-/// where there is none, so a copy does not match its content. Errors are ignored, because a start must work on a full
-/// disk.
-///
-/// The name ends as those of segments do. A job that skips such files then skips the mark too, and its copy is not
-/// mistaken for one whose segments have vanished before it read them.
-class RunningMark {
-public:
-    explicit RunningMark(const Layout& layout);
-    ~RunningMark();
-    RunningMark(const RunningMark&) = delete;
-    RunningMark& operator=(const RunningMark&) = delete;
-
-    /// The directory was copied while its server ran, or after a crash.
-    [[nodiscard]] static bool was_copied(const Layout& layout);
-
-private:
-    Layout layout_;
-};
 
 /// For a locked directory. Does nothing if the files have damage that copying does not explain: recovery reports that.
 /// Errors are those of the disk. After any error or crash it may be repeated.

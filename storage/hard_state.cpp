@@ -21,6 +21,9 @@ constexpr std::size_t kSlotBytesUsed = 100;
 constexpr std::size_t kLineageBytes = 36;       // with its checksum
 constexpr std::size_t kKeeperSupportAt = 3472;  // after the most timelines, where releases up to 0.5.0 do not read
 constexpr std::size_t kFenceAt = kHardStateSlotBytes - 10;
+constexpr std::size_t kMarksAt = kFenceAt - 6;  // after the most entries of Keeper support
+constexpr int kProvenanceShift = 14;
+static_assert(kFormerTimeoutMax.count() < 1 << kProvenanceShift);
 
 /// At the end of a slot, which releases up to 0.5.0 do not read.
 std::string fence_mark(std::string_view slot) {
@@ -100,6 +103,24 @@ KeeperSupport decode_keeper_support(std::string_view slot) {
     return intact && support.size() <= kKeeperSupportMax ? support : KeeperSupport();
 }
 
+/// Provenance and former timeout. All zeros for the defaults, which is what earlier releases write.
+std::string marks_of(const HardState& state, std::string_view before) {
+    const auto value = std::to_underlying(state.provenance) << kProvenanceShift | state.former_timeout.count();
+    std::string marks{static_cast<char>(value >> 8), static_cast<char>(value)};
+    wire::Encoder(marks).put_int(value == 0 ? 0 : static_cast<std::int32_t>(crc32c(std::string(before) + marks)));
+    return marks;
+}
+
+/// False: torn or corrupt.
+bool decode_marks(std::string_view slot, HardState& state) {
+    if (slot.size() < kFenceAt) return true;
+    const auto value = static_cast<unsigned char>(slot[kMarksAt]) << 8 | static_cast<unsigned char>(slot[kMarksAt + 1]);
+    state.provenance = static_cast<Provenance>(value >> kProvenanceShift);
+    state.former_timeout = std::chrono::seconds(value & ((1 << kProvenanceShift) - 1));
+    return state.provenance <= Provenance::kCopyPromised &&
+           slot.substr(kMarksAt).starts_with(marks_of(state, slot.substr(0, kMarksAt)));
+}
+
 /// The first line of the file of the members.
 std::string members_heading(std::string_view members) { return "crc32c " + hex(crc32c(members)) + "\n"; }
 
@@ -141,8 +162,10 @@ std::string encode_slot(const HardStateSlot& slot) {
         sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
     }
     if (!slot.state.keeper_support.empty()) append_keeper_support(slot.state.keeper_support, out);
-    ZABD_ASSERT(out.size() <= kFenceAt);
-    out.resize(kFenceAt);
+    ZABD_ASSERT(out.size() <= kMarksAt);
+    ZABD_ASSERT(slot.state.former_timeout <= kFormerTimeoutMax);
+    out.resize(kMarksAt);
+    out += marks_of(slot.state, out);
     if (slot.state.fenced) out += fence_mark(out);
     out.resize(kHardStateSlotBytes);
     return out;
@@ -175,6 +198,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     const auto sum = crc32c(bytes.substr(0, kSlotBytesUsed + kLineageBytes - sizeof crc));
     if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
     if (slot.copied && !decode_timelines(bytes, slot.state.timelines)) return std::nullopt;
+    if (!decode_marks(bytes, slot.state)) return std::nullopt;
     slot.state.keeper_support = decode_keeper_support(bytes);
     slot.state.fenced = bytes.ends_with(fence_mark(bytes));
     return slot;

@@ -3,6 +3,7 @@
 //   DIR/zabd/format        the format's version, what this directory holds, and its identity (format_file.hpp)
 //   DIR/zabd/lock          locked with flock while the process lives
 //   DIR/zabd/hard-state    epochs, generation and the key of session passwords; `members` belongs to it
+//   DIR/zabd/origin        when it and the symbolic link origin-link were made, which a file copy changes (origin.hpp)
 //   DIR/zabd/log/          segments; log.G with generation G > 0
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G likewise
 //   DIR/zabd/stable/       an older checkpoint that is never changed in place; stable.G likewise
@@ -12,7 +13,7 @@
 //   DIR/zabd.before-restore-N/  the former zabd/, which a restore has set aside
 //   DIR/unfinished/        a data directory that is being built (new_directory.hpp)
 //
-// With a dataLogDir, logs and their quarantines are there, beside a format and a lock of its own. Unknown files are
+// With a dataLogDir, logs and their quarantines are there, beside a format, a lock and an origin of its own. Unknown files are
 // ignored, because later versions may add more.
 //
 // Effects   none. Nothing here asks the disk.
@@ -70,6 +71,8 @@ public:
 
     [[nodiscard]] Path format() const;
     [[nodiscard]] Path lock() const;
+    [[nodiscard]] Path origin() const { return home_ / "origin"; }
+    [[nodiscard]] Path origin_link() const { return home_ / "origin-link"; }
     [[nodiscard]] Path hard_state() const;
     [[nodiscard]] Path members() const { return members_beside(hard_state()); }
     [[nodiscard]] static Path members_beside(const Path& hard_state);
@@ -86,6 +89,8 @@ public:
     [[nodiscard]] Path file(SideFile file) const;
     /// Marks an in-place migration, so ZooKeeper's files may be there too (server/convert/in_place_migration.hpp).
     [[nodiscard]] Path migration_marker() const;
+    /// Where `zabd join` keeps the data of the package's standalone server. It may append to the name.
+    [[nodiscard]] Path retired_standalone() const { return home_.string() + ".standalone"; }
     /// With this file an operator declares that an empty server belongs to a new ensemble, as with ZooKeeper.
     [[nodiscard]] Path initialize_file() const;
 

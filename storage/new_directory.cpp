@@ -4,6 +4,7 @@
 #include "storage/data_dir.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/format_file.hpp"
+#include "storage/origin.hpp"
 #include "storage/recovery.hpp"
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper_fence.hpp"
@@ -105,7 +106,8 @@ HardState ImportedEpochs::applied_to(const HardState& former) const {
                     .secret = former.secret,
                     .provisional = provisional,
                     .members = former.members,
-                    .lineage = lineage};
+                    .lineage = lineage,
+                    .former_timeout = former_timeout};
     state.has_history = true;
     if (ensemble) wire::mark_as_new(state.secret, *ensemble);
     return state;
@@ -185,6 +187,7 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& imported) {
         return hard_state_->save({imported.applied_to(former), generation});
     };
     ZABD_TRY(draft_->commit(zxid, {}, switch_to));
+    ZABD_TRY(forget_origin(directory_->layout()));
     if (!keeps_members_)  // only now: the old history must never run with a different membership
         ZABD_TRY(hard_state_->forget_members());
     if (!had_data) return defers_rename_ ? Result<void>() : move_into_place();

@@ -35,6 +35,7 @@ struct ImportedEpochs {
     bool provisional = false;  // some transactions may never have been committed: no ensemble has confirmed them yet
     std::optional<std::uint64_t> ensemble{};  // its id, if the state begins a new one
     Lineage lineage{};
+    std::chrono::seconds former_timeout{0};
 
     /// The hard state of a directory that had `former`, and now gets the state.
     [[nodiscard]] HardState applied_to(const HardState& former) const;

@@ -17,9 +17,9 @@ public:
     Recovery(const Generations& generations, const StoreVisitor& visitor)
         : generations_(generations), visitor_(visitor) {}
 
-    Result<RecoveredFiles> run(bool member) {
+    Result<RecoveredFiles> run() {
         found_.hard_state = ZABD_TRY(open_hard_state(files_, layout_));
-        for (const auto& side : layout_.sides()) ZABD_TRY(handle_initialize_file(side, member));
+        for (const auto& side : layout_.sides()) ZABD_TRY(handle_initialize_file(side));
         const auto opened = open_generation();
         // Other generations are removed only if this one has proved intact, or needs their disk space.
         if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
@@ -38,13 +38,14 @@ private:
         return generations_.remove_others(state().generation);
     }
 
-    /// Marks an empty member as one of a new ensemble, if the operator's file is there. The file is removed after the
+    /// Marks an empty server as one of a new ensemble, if the operator's file is there. The file is removed after the
     /// mark is durable.
-    Result<void> handle_initialize_file(const Layout& side, bool member) {
+    Result<void> handle_initialize_file(const Layout& side) {
         const auto kind = ZABD_TRY(files_.kind_of(side.initialize_file()));
         if (kind != EntryKind::kFile) return {};
-        if (auto marked = state(); member && !marked.has_history && marked.current_epoch == 0) {
+        if (auto marked = state(); !marked.has_history && marked.current_epoch == 0) {
             found_.initialized = true;
+            marked.provenance = Provenance::kOwn;
             wire::mark_as_new(marked.secret);
             ZABD_TRY(found_.hard_state->save(marked));
         }
@@ -122,8 +123,15 @@ Result<std::unique_ptr<HardStateFile>> open_hard_state(Volume& files, const Layo
                    layout.hard_state().string() + ": corrupt: it is older than " + layout.log(*newest).string());
 }
 
-Result<RecoveredFiles> recover(const Generations& generations, bool member, const StoreVisitor& visitor) {
-    return Recovery(generations, visitor).run(member);
+Result<void> mark_as_copy(Volume& files, const Layout& layout) {
+    const auto file = ZABD_TRY(open_hard_state(files, layout));
+    auto state = file->current();
+    state.provenance = Provenance::kCopy;
+    return file->save(state);
+}
+
+Result<RecoveredFiles> recover(const Generations& generations, const StoreVisitor& visitor) {
+    return Recovery(generations, visitor).run();
 }
 
 }  // namespace zabd::storage

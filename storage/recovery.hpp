@@ -46,13 +46,15 @@ struct RecoveredFiles {
     std::unique_ptr<HardStateFile> hard_state;
     std::unique_ptr<LogSegments> log;
     LogScan scan;
-    bool initialized = false;  // Layout::initialize_file() was there, and this member is empty
+    bool initialized = false;  // Layout::initialize_file() was there, and this server is empty
 };
 
 /// The hard state, if it can be trusted to name the valid generation.
 Result<std::unique_ptr<HardStateFile>> open_hard_state(Volume& files, const Layout& layout);
 
-/// `member`: of an ensemble.
-Result<RecoveredFiles> recover(const Generations& generations, bool member, const StoreVisitor& visitor);
+/// Saves Provenance::kCopy.
+Result<void> mark_as_copy(Volume& files, const Layout& layout);
+
+Result<RecoveredFiles> recover(const Generations& generations, const StoreVisitor& visitor);
 
 }  // namespace zabd::storage

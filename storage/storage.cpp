@@ -1,5 +1,7 @@
 #include "storage/storage.hpp"
 
+#include "storage/file_copy.hpp"
+
 #include <utility>
 
 namespace zabd::storage {
@@ -8,6 +10,7 @@ Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisito
     Storage storage;
     storage.directory = ZABD_TRY(DataDir::open(Layout(options.data_root, options.log_root)));
     const auto& layout = storage.directory->layout();
+    ZABD_TRY(check_origin(layout));
     if (RunningMark::was_copied(layout))
         ZABD_TRY(rebuild_file_copy({real_file_system(), layout, storage.directory->identity(), {.log = options.log}},
                                    options.report));
@@ -23,8 +26,7 @@ Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisito
         storage.checkpoint = threads.checkpoint(found.hard_state.generation, std::move(store), found.checkpoint.zxid);
         return visitor.on_state(found, *storage.checkpoint);
     };
-    auto found =
-        ZABD_TRY(recover(generations, options.member, {visitor.state, on_state, visitor.on_record, visitor.preloaded}));
+    auto found = ZABD_TRY(recover(generations, {visitor.state, on_state, visitor.on_record, visitor.preloaded}));
 
     storage.running = std::make_unique<RunningMark>(layout);
     storage.hard_state_found = found.hard_state->current();

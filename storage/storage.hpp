@@ -8,9 +8,9 @@
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
-#include "storage/file_copy.hpp"
 #include "storage/hard_state_writer.hpp"
 #include "storage/log/log.hpp"
+#include "storage/origin.hpp"
 #include "storage/recovery.hpp"
 #include "storage/snapshot_installer.hpp"
 
@@ -27,7 +27,6 @@ struct StorageOptions {
     std::filesystem::path log_root;  // empty: data_root
     LogOptions log{};                // without directory, identity and files, which come from the data directory
     CheckpointTriggers checkpoint{};
-    bool member = false;  // of an ensemble
     Report report{};
 };
 

@@ -21,7 +21,8 @@ constexpr std::int32_t kFlagDiskFull = 8;
 constexpr std::int32_t kFlagNamesHistory = 16;
 constexpr std::int32_t kFlagNamesBranch = 32;
 constexpr std::int32_t kFlagRestored = 64;
-constexpr std::int32_t kFlagArchived = 128;
+constexpr std::int32_t kFlagEarlierData = 128;
+constexpr std::int32_t kFlagCopiedData = 256;
 constexpr int kRemotenessShift = 24;
 
 constexpr std::int64_t kHelloOneAddress = -65536;
@@ -44,7 +45,8 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.asks = (flags & kFlagAsks) != 0;
     zabd.disk_full = (flags & kFlagDiskFull) != 0;
     zabd.restored = (flags & kFlagRestored) != 0;
-    zabd.archived = (flags & kFlagArchived) != 0;
+    zabd.earlier_data = (flags & kFlagEarlierData) != 0;
+    zabd.copied = (flags & kFlagCopiedData) != 0;
     zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     zabd.remoteness = static_cast<std::uint8_t>(flags >> kRemotenessShift);
     if ((flags & kFlagNamesHistory) != 0) decode(extension, zabd.history);
@@ -111,8 +113,8 @@ std::string encoded_notification(const Notification& notification) {
         encoder.put_long(static_cast<std::int64_t>(zabd->ensemble));
         encoder.put_int((zabd->established ? kFlagEstablished : 0) | (zabd->misses_leader ? kFlagMissesLeader : 0) |
                         (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0) |
-                        (zabd->restored ? kFlagRestored : 0) | (zabd->archived ? kFlagArchived : 0) |
-                        (zabd->branch.timelines.empty() ? 0 : kFlagNamesBranch) |
+                        (zabd->restored ? kFlagRestored : 0) | (zabd->earlier_data ? kFlagEarlierData : 0) |
+                        (zabd->copied ? kFlagCopiedData : 0) | (zabd->branch.timelines.empty() ? 0 : kFlagNamesBranch) |
                         (zabd->history != HistoryId::kNone ? kFlagNamesHistory : 0) | zabd->priority << kPriorityShift |
                         zabd->remoteness << kRemotenessShift);
         if (zabd->history != HistoryId::kNone) encode(encoder, zabd->history);

@@ -34,7 +34,8 @@ struct NotificationExtension {
     HistoryId history{};          // stored in the sender's hard state
     Branch branch{};              // the sender's own, whomever it votes for. Sent only if it has timelines
     bool restored = false;        // a restore or recovery began its history
-    bool archived = false;        // it is empty, and its archive has an earlier history
+    bool earlier_data = false;    // it is empty, but has evidence of earlier data
+    bool copied = false;          // its data are a file copy, which counts only with those of all voters
     std::uint8_t remoteness = 0;  // above 0: the sender is farther from a quorum than another voter
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;

@@ -24,6 +24,9 @@ constexpr std::int32_t kFlagChecksLines = 4096;
 constexpr std::int32_t kFlagFormerLists = 8192;
 constexpr std::int32_t kFlagKeeperOperations = 16384;
 constexpr std::int32_t kFlagEarlyUpToDate = 32768;
+constexpr std::int32_t kFlagCopied = 1 << 24;
+constexpr std::int32_t kFlagCopiedPromise = 1 << 25;
+constexpr std::int32_t kFlagChecksLinesEarly = 1 << 26;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -91,7 +94,9 @@ Bytes encoded_info(const LearnerInfo& info) {
                          (info.recorded ? kFlagRecorded : 0) | (info.multi_address ? kFlagMultiAddress : 0) |
                          (info.checks_lines ? kFlagChecksLines : 0) | (info.keeps_former_lists ? kFlagFormerLists : 0) |
                          (info.has_keeper_operations ? kFlagKeeperOperations : 0) |
-                         (info.early_up_to_date ? kFlagEarlyUpToDate : 0) |
+                         (info.early_up_to_date ? kFlagEarlyUpToDate : 0) | (info.copied ? kFlagCopied : 0) |
+                         (info.copied_promise ? kFlagCopiedPromise : 0) |
+                         (info.checks_lines_early ? kFlagChecksLinesEarly : 0) |
                          (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
@@ -114,6 +119,8 @@ Bytes encoded_info(const LeaderInfo& info) {
     const bool names_history = info.secret && info.lineage != Lineage{};
     if (info.recorded.first != 0 || names_history) encode(out, info.recorded);
     if (names_history) encode(encoder, info.lineage);
+    if (names_history && info.former_timeout.count() != 0)
+        encoder.put_int(static_cast<std::int32_t>(info.former_timeout.count()));
     return Bytes::copy_of(out);
 }
 
@@ -139,6 +146,9 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.keeps_former_lists = (flags & kFlagFormerLists) != 0;
     info.has_keeper_operations = (flags & kFlagKeeperOperations) != 0;
     info.early_up_to_date = (flags & kFlagEarlyUpToDate) != 0;
+    info.copied = (flags & kFlagCopied) != 0;
+    info.copied_promise = (flags & kFlagCopiedPromise) != 0;
+    info.checks_lines_early = (flags & kFlagChecksLinesEarly) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
@@ -176,6 +186,9 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
         const auto rest = in.rest().substr(info.secret ? kClusterSecretBytes : 0);
         info.recorded = decode_recorded_epochs(rest);
         info.lineage = decoded_after_epochs<Lineage>(rest);
+        const auto after_lineage = rest.substr(std::min(rest.size(), encoded(info.lineage).size()));
+        info.former_timeout = std::clamp(std::chrono::seconds(decoded_after_epochs<std::int32_t>(after_lineage)),
+                                         std::chrono::seconds(0), kFormerTimeoutMax);
     }
     return info;
 }

@@ -104,6 +104,9 @@ struct LearnerInfo {
     std::optional<ServerId> leader{};    // whom it has dialled; sent only with `recorded`
     bool early_up_to_date = false;       // it wants UPTODATE before it has acknowledged NEWLEADER
     bool has_keeper_operations = false;  // keeper.hpp. 0.5.0 has them too, but says so only in its reports
+    bool copied = false;                 // with no_history: it has a file copy of a history
+    bool copied_promise = false;         // its accepted epoch is that of a file copy
+    bool checks_lines_early = false;     // it answers CHECKLINE before it is synchronised, too
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -114,8 +117,9 @@ struct LeaderInfo {
     bool withholds_secret = false;        // the leader is zabd, but omits the key because the link lacks TLS
     /// Up to the new epoch. If there are any, the leader also understands Revalidation::claim.
     RecordedEpochs recorded{};
-    Lineage lineage{};      // as the leader has stored it; sent only with the key
-    Timelines timelines{};  // up to that of the new epoch; only for a learner that keeps them
+    Lineage lineage{};                       // as the leader has stored it; sent only with the key
+    Timelines timelines{};                   // up to that of the new epoch; only for a learner that keeps them
+    std::chrono::seconds former_timeout{0};  // see HardState; sent only with the lineage
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
 [[nodiscard]] Bytes encoded_info(const LeaderInfo& info);

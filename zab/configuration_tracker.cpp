@@ -4,6 +4,7 @@
 #include "zab/configuration.hpp"
 #include "zab/options.hpp"
 
+#include <algorithm>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -99,6 +100,24 @@ void ConfigurationTracker::note_file(ServerId server, std::string_view config_te
     if (config_text == committed_.text) return;
     const auto theirs = quorums_of(wire::readable_server_lines(config_text));
     if (!theirs || !theirs->has_quorums_of(committed_.membership)) seconders_.erase(server);
+}
+
+void ConfigurationTracker::note_own_file(ServerId server, std::string_view config_text) {
+    in_files_.erase(server);
+    if (!fixed_ || config_text == committed_.text || !may_vote(server)) return;
+    for (const auto& [named, line] : wire::readable_server_lines(config_text).servers) in_files_[server].insert(named);
+}
+
+bool ConfigurationTracker::may_vote(ServerId server) const {
+    return joint_.votes(server) || committed_.membership.votes(server) ||
+           std::ranges::any_of(lists_.all(), [&](const auto& list) { return list.membership.votes(server); });
+}
+
+bool ConfigurationTracker::names(ServerId server) const {
+    if (may_vote(server) || joint_.observers().contains(server) || committed_.membership.observers().contains(server))
+        return true;
+    return std::ranges::any_of(in_files_,
+                               [&](const auto& file) { return may_vote(file.first) && file.second.contains(server); });
 }
 
 /// If the list in force omits us, its quorum follows us only because their files do not.

@@ -56,6 +56,9 @@ public:
     [[nodiscard]] Configuration in_force() const;
     /// The proposed members, and the voters of the stored lists. They need links even if committed() lacks them.
     [[nodiscard]] std::map<ServerId, wire::EnsembleServer> further_servers() const;
+    /// Whether the server may get data: it is a member, or a change of members names it. With fixed members, the file
+    /// of any voter is such a change.
+    [[nodiscard]] bool names(ServerId server) const;
     /// Grows with every change of committed() or proposed().
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.
@@ -80,6 +83,8 @@ public:
     void commit(Zxid up_to);
     /// Another server runs with these lines.
     void note_file(ServerId server, std::string_view config_text);
+    /// These lines are the server's own file, and not those of its leader.
+    void note_own_file(ServerId server, std::string_view config_text);
     /// We lead, and a quorum of establishing() has promised to follow. Unless our file is seconded, the list in force
     /// stays, and is joint() until end_leadership().
     void propose_file();
@@ -100,6 +105,7 @@ public:
 private:
     [[nodiscard]] bool from_file() const { return fixed_ ? !committed_.text.empty() : committed_.version() == Zxid{}; }
     [[nodiscard]] bool file_is_seconded() const;
+    [[nodiscard]] bool may_vote(ServerId server) const;
     void propose(std::optional<Configuration> members, bool logged);
 
     ServerId self_;
@@ -109,9 +115,10 @@ private:
     std::optional<Configuration> proposed_;
     bool logged_ = false;  // `proposed_` is a transaction in our log
     Membership joint_;
-    MemberLists lists_;                    // empty unless from_file()
-    std::set<ServerId> seconders_{self_};  // their files have the quorums of ours
-    bool overruled_ = false;               // we lead by the newest of `lists_`
+    MemberLists lists_;                                // empty unless from_file()
+    std::set<ServerId> seconders_{self_};              // their files have the quorums of ours
+    std::map<ServerId, std::set<ServerId>> in_files_;  // of the voters whose files differ from ours
+    bool overruled_ = false;                           // we lead by the newest of `lists_`
     std::uint64_t revision_ = 0;
 };
 

@@ -19,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -37,6 +38,18 @@ struct Logged {
 /// Before Start, in a hot restart: state from the previous process.
 struct Inherited {
     wire::RecordedEpochs recorded;
+};
+/// What an archive has of one history.
+struct ArchivedHistory {
+    Lineage lineage{};
+    std::vector<Branch> ends{};  // one for each branch, the highest first
+    WallTime first_written{};
+    WallTime last_written{};
+};
+/// What one of the server's archives had when the server started. It may come before Start, or at any later time.
+struct ArchiveRead {
+    Zxid highest{};                            // of any history
+    std::vector<ArchivedHistory> histories{};  // ours, and the latest of those that go further
 };
 /// Recovery is over. Nothing is sent to other servers before this.
 struct Start {
@@ -64,6 +77,11 @@ struct StepDown {};
 /// empty.
 struct RotateKey {
     ClusterSecret random{};
+};
+
+/// Leader: an authorised reconfig names these servers, so they may synchronise before they are members.
+struct Invite {
+    std::set<ServerId> servers;
 };
 
 /// All records up to this one survive a power cut.
@@ -203,7 +221,7 @@ using Input =
                  LogReportsDelayed, CheckpointStep, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
                  HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkDrained, Packet, SnapshotOpened,
                  SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived,
-                 LocalDigests, HeartbeatReceived, ReportTouches, Revoke>;
+                 LocalDigests, HeartbeatReceived, ReportTouches, Revoke, ArchiveRead, Invite>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 

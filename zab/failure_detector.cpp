@@ -76,7 +76,10 @@ void FailureDetector::notify(std::vector<ServerId> servers, Voter::NotificationF
 void FailureDetector::notify_absent_members(Instant now, const Learners& learners, Outputs& out) {
     if (now < notify_at_) return;
     notify_at_ = now + std::min(kNotifyInterval, replica_.ticks(1));
-    notify(learners.absent(), {}, out);
+    auto servers = learners.absent();
+    for (const auto& [link, learner] : learners)  // so that they can say why they get no data
+        if (learner.phase() == LearnerHandler::Phase::kUnlisted) servers.push_back(learner.server());
+    notify(std::move(servers), {}, out);
 }
 
 /// ZooKeeper sends no reports, and answers only servers that look for a leader.

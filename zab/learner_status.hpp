@@ -16,6 +16,7 @@ struct LearnerStatus {
     Millis lag{0};
     LinkId link{};
     bool checks_lines = false;  // see wire::LearnerInfo
+    bool can_be_asked = false;  // to check its line, now
     bool votes = false;
     bool disk_full = false;
     Summary ack_ms{};   // of one proposal at a time, from sending it

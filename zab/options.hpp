@@ -23,20 +23,23 @@ inline constexpr Counter kCounterMax = 0xffffffff - (Counter{1} << 20);
 /// Epochs are signed numbers on the wire. No server accepts this one, as there would be no epoch for the next leader.
 inline constexpr Epoch kEpochMax = 0x7fffffff;
 
-/// See election/bootstrap.hpp.
-struct BootstrapOptions {
-    bool allowed = true;     // voters without a history may form a new ensemble
-    bool needs_all = false;  // a silent voter is never assumed to be empty
-    // Evidence of an earlier history, if the server starts empty:
-    Zxid archived{};         // the highest one in the archive
-    bool set_aside = false;  // a member's former data lie beside ours
+/// How long a server that has just started waits for its archives.
+inline constexpr Millis kArchiveWait{4000};
+
+/// See evidence.hpp.
+struct EvidenceOptions {
+    std::string set_aside{};         // if the server starts empty: the path of former data beside ours
+    std::vector<Branch> archived{};  // where the server itself has noted that its archive ends
+    std::size_t archives = 0;        // each gives one ArchiveRead, sooner or later
+    Millis wait = kArchiveWait;      // from Start on
 };
 
 struct Options {
     ServerId self{1};  // also the top byte of its session ids
     Membership membership{{ServerId{1}}};
     std::string config_text{};  // the membership as peers get it: "server.1=...\nversion=0". Empty: standalone
-    BootstrapOptions bootstrap{};
+    bool autocreate = true;     // empty voters may found an ensemble: see election/bootstrap.hpp
+    EvidenceOptions evidence{};
     Millis tick{2000};    // sessions also expire at multiples of it
     int init_limit = 10;  // ticks without progress that discovery and synchronisation may last
     int sync_limit = 5;   // ticks that a peer may be silent, or a member lag
@@ -61,7 +64,6 @@ struct Options {
     bool serves_read_only = false;
     /// Random, and another at each start. 0: this server keeps no timelines, like releases before 0.4.0.
     std::uint64_t timeline_seed = 0;
-    std::vector<Branch> archived{};  // at the start: see why_behind_archive()
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }

@@ -4,6 +4,7 @@
 #include "base/time.hpp"
 #include "zab/consistency_check.hpp"
 #include "zab/election/voter.hpp"
+#include "zab/evidence.hpp"
 #include "zab/failure_detector.hpp"
 #include "zab/leader/early_learners.hpp"
 #include "zab/leader/leader.hpp"
@@ -61,12 +62,16 @@ struct QuorumPeer::Impl {
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
     void on(const Inherited& inherited, Outputs&) { replica.set_recorded(inherited.recorded); }
+    void on(const ArchiveRead& read, Outputs&) { evidence.on(read); }
     void on(const Start& start, Outputs& out);
     void on(const Tick& tick, Outputs& out);
     void on(const Submit& submit, Outputs& out) { leader->on(now, submit, out); }
     void on(const Confirm& confirm, Outputs& out);
     void on(const StepDown& step_down, Outputs& out);
     void on(const RotateKey& rotate, Outputs& out);
+    void on(const Invite& invite, Outputs& out) {
+        if (leader && serving) leader->on(now, invite, out);
+    }
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogTruncated&, Outputs& out);
     void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_log_progress(replica.uptime()); }
@@ -115,7 +120,6 @@ struct QuorumPeer::Impl {
     [[nodiscard]] bool partitioned() const {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
     }
-    [[nodiscard]] bool stands_aside() const { return succession.stands_aside() && !standalone; }
     /// The sender serves, and might lead next.
     [[nodiscard]] bool wants_standby(const ReportReceived& received) const {
         return replica.round_trips().is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
@@ -124,7 +128,11 @@ struct QuorumPeer::Impl {
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
+    [[gnu::cold]] void lead_alone_if_allowed(Outputs& out);
+    /// For a standalone server, in complete sentences. Empty: it may lead.
+    [[nodiscard, gnu::cold]] std::string why_not_alone() const;
     void begin_serving(Outputs& out);
+    void leave_if_removed(Outputs& out);
     [[gnu::cold]] void end_role(std::string reason, Outputs& out);
     [[nodiscard, gnu::cold]] std::string why_not_serving() const;
 
@@ -135,10 +143,11 @@ struct QuorumPeer::Impl {
 
     bool standalone;
     Replica replica;
-    Voter voter{replica};
+    Evidence evidence{replica};
+    Voter voter{replica, evidence};
     FailureDetector failure_detector{replica, voter};
     ConsistencyCheck consistency_check{replica};
-    Succession succession{replica};
+    Succession succession{replica, evidence};
     EarlyLearners early_learners{replica.ticks(replica.options().init_limit)};
     UnservedReport unserved;
     std::optional<Leader> leader;
@@ -146,6 +155,8 @@ struct QuorumPeer::Impl {
     bool started = false;
     bool serving = false;
     bool lagging = false;
+    bool listed = false;          // at the last tick in this role
+    bool refusal_logged = false;  // of a standalone server
     Instant now{};
     Instant confirmed_at{};
     Epoch epoch_served = 0;
@@ -190,14 +201,11 @@ void QuorumPeer::Impl::on(const Start& start, Outputs& out) {
     confirmed_at = now;
     consistency_check.start();
     succession.set_wall_clock(start.wall);
-    if (standalone) replica.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
+    evidence.start();
+    succession.start(out);
+    if (standalone) return;
     replica.save_members(out);
-    if (!standalone) {
-        succession.start(out);
-        return voter.start(now);
-    }
-    leader.emplace(replica, true, now);
-    leader->begin(now, out);
+    voter.start(now);
 }
 
 // --- the disk --------------------------------------------------------------------------------------------------------
@@ -315,7 +323,7 @@ void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
         out.emplace_back(SendNotification{{message.from}, voter.election().notification(), message.unauthenticated});
     if (message.unauthenticated) return;
     failure_detector.note_activity(message.from);
-    if (consistency_check.distrusts() || stands_aside() || compare_members(message, out)) return;
+    if (consistency_check.distrusts() || succession.stands_aside() || compare_members(message, out)) return;
     voter.on(now, message, out);
     failure_detector.on(now, message);
     if (message.notification.zabd && message.notification.zabd->asks) notify(message.from, out);
@@ -325,6 +333,7 @@ void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
 bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
     const auto& received = message.notification;
     replica.members().note_file(message.from, received.config);
+    if (!received.zabd || !received.zabd->established) replica.members().note_own_file(message.from, received.config);
     if (replica.members().fixed()) return false;
     replica.members().note_own_line(received.config);
     if (voter.correction_due(now, received)) notify(message.from, out);
@@ -374,18 +383,31 @@ void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
         serving && members.file_is_due() &&
         leader->learners().why_cannot_reconfigure(now, members.committed().membership).empty())
         end_role("a quorum has the new server lines, which the next epoch brings into force", out);
+    if (learner && serving) leave_if_removed(out);
     if (leader || learner) {
         auto why = leader ? failure_detector.check(now, *leader, out) : failure_detector.check(now, *learner, out);
         if (why) end_role(std::move(*why), out);
     }
     if (voter.abstain_if_late(now, out)) early_learners.refuse(out);
-    if (!standalone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
+    if (unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
     early_learners.tick(now, out);
+}
+
+/// The leader would drop us a moment later. Until then, our clients' writes would get no answer.
+void QuorumPeer::Impl::leave_if_removed(Outputs& out) {
+    if (replica.delivered() < replica.members().committed().version()) return;
+    if (std::exchange(listed, replica.is_member()) && !listed)
+        end_role("this server was removed from the members", out);
 }
 
 std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (succession.stands_aside()) return succession.why_aside();
+    if (standalone) return leader ? leader->why_not_serving() : why_not_alone();
+    if (const auto omitting = voter.election().omitted_by(); omitting && !leader)
+        return server_name(*omitting) +
+               " leads an ensemble that does not list this server, so it gets no data. Add it with zabctl members "
+               "add, or to the members' server lines. If it was removed, stop it.";
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     if (leader) why += voter.election().why_not_followed();
     for (const auto& list : replica.members().lists().all())
@@ -404,16 +426,22 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && voter.election().superseded())
         end_role("a quorum follows another server", out);
-    if (stands_aside() || (consistency_check.distrusts() && !serving)) {
+    const bool may_serve = (leader && leader->epoch().may_serve()) || (learner && learner->may_serve());
+    succession.weigh_evidence(serving || may_serve, out);
+    if (succession.stands_aside() || (consistency_check.distrusts() && !serving)) {
         if (leader || learner)
             end_role(consistency_check.distrusts() ? "this server distrusts its data" : "another history serves", out);
         voter.withdraw(out);
         return early_learners.refuse(out);
     }
     if (!leader && !learner) {
-        if (const auto winner = voter.elect(now, out)) begin_role(*winner, out);
+        if (standalone) {
+            lead_alone_if_allowed(out);
+        } else if (const auto winner = voter.elect(now, out)) {
+            begin_role(*winner, out);
+        }
     }
-    if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
+    if (!serving && (may_serve || (leader && leader->epoch().may_serve()))) begin_serving(out);
     if (!serving) return;
     if ((leader || learner->promise().has_leaders_key()) && replica.assign_history_id(out)) voter.announce_identity();
     if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
@@ -423,11 +451,37 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     ZABD_ASSERT(confirmed_at <= now);
 }
 
+std::string QuorumPeer::Impl::why_not_alone() const {
+    if (evidence.awaits_archive()) return "this server reads its archive.";
+    if (const auto why = evidence.ends().why_behind(replica.identity().branch); !why.empty())
+        return "this server " + why +
+               ". So it is an old copy (stale), or has lost the end of its log. Use zabd restore to get the archive's "
+               "state, or zabd recover to continue with this one as a new history.";
+    const auto& state = replica.hard_state();
+    if (state.has_history || replica.history().last() != Zxid{} || is_founder(state)) return {};
+    if (state.current_epoch != 0) return "this server has lost its history. Use zabd recover, or zabd restore.";
+    const auto why = evidence.earlier_data();
+    return why.empty() ? why : "this server is empty. " + why;
+}
+
+void QuorumPeer::Impl::lead_alone_if_allowed(Outputs& out) {
+    if (const auto why = why_not_alone(); !why.empty()) {
+        if (!evidence.awaits_archive() && !std::exchange(refusal_logged, true)) out.emplace_back(Alarm{why});
+        return;
+    }
+    if (!replica.hard_state().has_history && !is_founder(replica.hard_state())) succession.note_founding();
+    replica.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
+    replica.save_members(out);
+    leader.emplace(replica, true, now);
+    leader->begin(now, out);
+}
+
 void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     ZABD_ASSERT(!leader);
     ZABD_ASSERT(!learner);
     ZABD_ASSERT(!consistency_check.distrusts());
     failure_detector.begin(now, winner);
+    if (voter.election().forms_new()) succession.note_founding();
     if (winner == replica.options().self) {
         replica.note_epoch(succession.begin_leading(out));
         leader.emplace(replica, false, now);
@@ -439,7 +493,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     } else {
         early_learners.refuse(out);
         const Promise::Conditions conditions{
-            .no_history = voter.no_history(),
+            .no_history = replica.proves_nothing(),
             .forms_new = voter.election().forms_new(),
             .zabd_leader = failure_detector.is_zabd(winner),
             .newer_leader = voter.election().notification().epoch > replica.epoch_in_votes()};
@@ -451,7 +505,9 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
 void QuorumPeer::Impl::begin_serving(Outputs& out) {
     ZABD_ASSERT(!serving);
     serving = true;
+    listed = replica.is_member();
     succession.begin_serving();
+    evidence.begin_serving();
     replica.deliver_early(learner.has_value());
     RoleChanged changed{.serving = true, .leader = replica.options().self};
     if (leader) {
@@ -508,14 +564,18 @@ bool QuorumPeer::hears_quorum() const {
     return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
-std::string QuorumPeer::why_not_serving() const {
-    return impl_->serving || impl_->standalone ? "" : impl_->why_not_serving();
+std::string QuorumPeer::why_not_serving() const { return impl_->serving ? "" : impl_->why_not_serving(); }
+bool QuorumPeer::awaits_election() const {
+    return role() == Role::kLooking && !stands_aside() && !impl_->standalone && !impl_->voter.election().omitted_by();
 }
-bool QuorumPeer::awaits_election() const { return role() == Role::kLooking && !stands_aside(); }
-bool QuorumPeer::stands_aside() const { return impl_->stands_aside(); }
+bool QuorumPeer::stands_aside() const { return impl_->succession.stands_aside(); }
 bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
-bool QuorumPeer::diverged() const {
-    return !impl_->serving && (impl_->voter.election().peer_timelines().foreign_server_serves() || stands_aside());
+bool QuorumPeer::withholds_data() const {
+    const auto& self = *impl_;
+    if (self.serving) return false;
+    const auto& election = self.voter.election();
+    return self.standalone || self.replica.proves_nothing() || stands_aside() || self.evidence.awaits_archive() ||
+           !self.replica.is_member() || election.omitted_by() || election.peer_timelines().foreign_server_serves();
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }

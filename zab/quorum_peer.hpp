@@ -1,9 +1,9 @@
 // One server's part in ZAB, as a voter or an observer: election, discovery, synchronisation, broadcast.
 //
 // - Packets that must wait for the disk are held back in here. The shell only executes outputs in order.
-// - A standalone server leads from the start, on the same code path: its own disk is the quorum. It keeps its epoch
-//   across restarts and continues to count; shortly before the counter runs out it rolls over to counter 1 of the next
-//   epoch.
+// - A standalone server leads as soon as the evidence allows it (evidence.hpp), on the same code path: its own disk is
+//   the quorum. It keeps its epoch across restarts and continues to count; shortly before the counter runs out it rolls
+//   over to counter 1 of the next epoch.
 //
 // Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/internals/zab.md.
 // Effects   none. Events come in through step(); work to be done goes out through `out`, in order (events.hpp).
@@ -46,7 +46,7 @@ public:
 
     [[nodiscard]] Role role() const;
     [[nodiscard]] bool serving() const;
-    /// Empty while we serve, and on a standalone server.
+    /// Empty while we serve.
     [[nodiscard]] std::string why_not_serving() const;
     /// We have no role, and only lack a leader. why_not_serving() then says what the election waits for.
     [[nodiscard]] bool awaits_election() const;
@@ -54,8 +54,9 @@ public:
     [[nodiscard]] bool stands_aside() const;
     /// See DiskFull.
     [[nodiscard]] bool disk_full() const;
-    /// We do not serve because the ensemble serves a different history. Our data are not merely stale.
-    [[nodiscard]] bool diverged() const;
+    /// We do not serve, and our tree is not merely stale, so nobody may read it: we have lost our data, have another
+    /// history than the one that counts, or are no member.
+    [[nodiscard]] bool withholds_data() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
     /// We keep our role, but miss our leader or our quorum.
@@ -99,7 +100,7 @@ public:
     /// Leader: learners that are up to date, voters and observers apart.
     [[nodiscard]] std::size_t synced_voters() const;
     [[nodiscard]] std::size_t synced_observers() const;
-    /// Leader: all learners that have sent FOLLOWERINFO or OBSERVERINFO, in order of their links.
+    /// Leader: all learners that may get our data, in order of their links.
     [[nodiscard]] std::vector<LearnerStatus> learners() const;
     /// Leader: there is a follower that could lead after StepDown.
     [[nodiscard]] bool can_step_down() const;

@@ -30,6 +30,11 @@ HistoryIdentity Replica::identity() const {
     return identity;
 }
 
+bool Replica::proves_nothing() const {
+    return (!hard_state_.has_history && !is_founder(hard_state_)) || hard_state_.provenance != Provenance::kOwn ||
+           snapshot_incomplete();
+}
+
 Epoch Replica::epoch_in_votes() const {
     // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
     if (snapshot_incomplete()) return 0;
@@ -128,6 +133,8 @@ void Replica::accept_epoch(Epoch epoch, const Acceptance& acceptance, Outputs& o
     ZABD_ASSERT(epoch >= history_.last().epoch());
     ZABD_ASSERT(epoch < kEpochMax);
     auto state = hard_state_;
+    if (state.provenance == Provenance::kCopy && epoch > state.accepted_epoch)
+        state.provenance = Provenance::kCopyPromised;
     state.accepted_epoch = epoch;
     if (acceptance.history) {
         ZABD_ASSERT(state.lineage.unused(history_.last()));
@@ -136,6 +143,7 @@ void Replica::accept_epoch(Epoch epoch, const Acceptance& acceptance, Outputs& o
     if (acceptance.founding_key) {
         state.secret = *acceptance.founding_key;
         wire::mark_as_new(state.secret);
+        if (!state.has_history) state.provenance = Provenance::kOwn;
     }
     save(state, out);
 }
@@ -149,9 +157,13 @@ void Replica::enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& o
     state.current_epoch = epoch;
     state.members = members_.stored();
     state.has_history = true;
+    state.provenance = Provenance::kOwn;
     state.fenced = false;  // a repair has discarded that history
     state.timelines = leaders_timelines_;
-    if (initial.key) adopt_identity(state, *initial.key, initial.lineage);
+    if (initial.key) {
+        adopt_identity(state, *initial.key, initial.lineage);
+        state.former_timeout = std::max(state.former_timeout, initial.former_timeout);
+    }
     if (initial.from_exact_snapshot) {
         state.fuzzy_until = Zxid{};
         state.provisional = false;
@@ -164,6 +176,7 @@ void Replica::begin_standalone(Epoch above, Outputs& out) {
     ZABD_ASSERT(members_.joint().voters().size() == 1);
     auto state = hard_state_;
     state.accepted_epoch = std::max(state.accepted_epoch, above);
+    state.provenance = Provenance::kOwn;
     if (!std::exchange(state.has_history, true)) wire::mark_as_new(state.secret);
     if (state != hard_state_) save(state, out);
 }

@@ -49,6 +49,7 @@ struct InitialHistory {
     wire::RecordedEpochs recorded{};
     std::optional<ClusterSecret> key{};  // of our leader. nullopt: key and lineage stay ours
     Lineage lineage{};
+    std::chrono::seconds former_timeout{0};
     bool from_exact_snapshot = false;  // which has replaced any fuzzy one
 };
 
@@ -104,6 +105,13 @@ public:
     [[nodiscard, gnu::cold]] std::string stall_text() const;
     /// We hold a fuzzy snapshot without all the records that make it consistent.
     [[nodiscard]] bool snapshot_incomplete() const { return history_.last() < hard_state_.fuzzy_until; }
+    [[nodiscard]] bool is_member() const { return members_.names(options_.self); }
+    /// Our disk may have lost transactions that we acknowledged, or its snapshot is incomplete.
+    [[nodiscard]] bool proves_nothing() const;
+    /// The reason for that is only that our history is a file copy.
+    [[nodiscard]] bool holds_copy() const {
+        return hard_state_.provenance != Provenance::kOwn && hard_state_.has_history && !snapshot_incomplete();
+    }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
     [[nodiscard]] const UnreachableWinners& unreachable() const { return unreachable_; }
@@ -134,7 +142,7 @@ public:
     /// A standalone server has no epoch to enter, so its history counts from its first start. If it begins a
     /// history, its zxids have an epoch beyond `above`.
     [[gnu::cold]] void begin_standalone(Epoch above, Outputs& out);
-    /// Our history has met its successor.
+    /// Our history must not serve any more (succession.hpp).
     [[gnu::cold]] void fence(Outputs& out);
     [[gnu::cold]] void rotate_key(const ClusterSecret& key, Outputs& out);
     /// A fuzzy snapshot is about to be installed. Our history is incomplete until complete_fuzzy_snapshot().

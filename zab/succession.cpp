@@ -1,5 +1,6 @@
 #include "zab/succession.hpp"
 
+#include "base/text.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
@@ -36,9 +37,19 @@ bool may_be_same_server(const wire::EnsembleServer& one, const wire::EnsembleSer
 }  // namespace
 
 void Succession::start(Outputs& out) {
-    inquires_ = replica_.hard_state().lineage.unused(replica_.history().last());
+    const auto& state = replica_.hard_state();
+    const bool standalone = replica_.options().standalone();
+    inspected_ = standalone && !std::ranges::all_of(state.timelines, &Timeline::sole_voter);
+    inquires_ = !standalone && state.lineage.unused(replica_.history().last());
     rival_heard_at_ = replica_.uptime();
     if (fenced()) out.emplace_back(Alarm{why_aside()});
+}
+
+void Succession::fence(const std::string& cause, Outputs& out) {
+    if (fenced() || !replica_.hard_state().has_history) return;
+    inspected_ = false;
+    replica_.fence(out);
+    out.emplace_back(Alarm{cause + ", so " + why_aside()});
 }
 
 void Succession::on(const ElectionMessage& message, Outputs& out) {
@@ -49,17 +60,17 @@ void Succession::on(const ElectionMessage& message, Outputs& out) {
         claimed_by_ = message.from;
         out.emplace_back(Alarm{why_aside()});
     }
-    if (received.zabd->archived && !message.unauthenticated) peer_has_archive_ = true;
+    if (received.zabd->earlier_data && !message.unauthenticated) peer_has_earlier_data_ = true;
     const bool serves = received.zabd->established && received.state != wire::PeerState::kLooking;
     if (!has_other_history(received)) return;
     const auto& state = replica_.hard_state();
     // With our quorums, it would be a clone's disk on one of our members, or have left us no quorum.
     const bool has_served = serves || (written_by_ensemble(received.zabd->branch) && has_other_quorums(received));
     const auto epoch = serves ? received.epoch : std::int64_t{received.zabd->branch.last.epoch()};
-    const bool later = received.zabd->restored && std::cmp_greater(epoch, state.accepted_epoch);
+    const bool later = received.zabd->restored && !has_purpose(received.zabd->history, Purpose::kDrill) &&
+                       std::cmp_greater(epoch, state.accepted_epoch);
     if (has_served && later && !message.unauthenticated && is_at_members_address(message)) {
-        replica_.fence(out);
-        out.emplace_back(Alarm{server_name(message.from) + " has the history of another ensemble, so " + why_aside()});
+        fence(server_name(message.from) + " has the history of another ensemble", out);
     } else if (serves && state.lineage.restored()) {
         const bool is_news = !rival();
         rival_ = message.from;
@@ -169,22 +180,31 @@ Epoch Succession::begin_leading(Outputs& out) {
     const auto last = replica_.history().last();
     const auto before_now = std::max<Epoch>(epoch_floor(wall_), 1) - 1;
     const auto& state = replica_.hard_state();
+    // Without a working clock, at least the original's next elections are skipped, and locks wait.
+    if (replica_.holds_copy() && last != Zxid{}) {
+        out.emplace_back(
+            Note{"the data are a file copy, which ends with zxid=" + hex(last) +
+                     ". Later writes, if there were any, are lost. A new epoch keeps fencing tokens rising",
+                 true});
+        return std::max({before_now, state.accepted_epoch + 1, last.epoch() + 1, kFloorsFrom + 1});
+    }
     if (state.lineage.unused(last)) return std::min(before_now, state.accepted_epoch + kAdvanceMax);
     if (has_left_its_quorum()) return before_now;
-    const auto archived = replica_.options().bootstrap.archived;
-    if (last != Zxid{} || (archived == Zxid{} && !peer_has_archive_)) return 0;
+    if (last != Zxid{}) return 0;
+    if (evidence_.earlier_data().empty() && !peer_has_earlier_data_)
+        return evidence_.has_unread_archive() ? before_now : 0;
     out.emplace_back(
-        Note{"a new history begins with an empty tree, although the archive has an earlier one. To get its "
-             "data back, stop all servers and use zabd restore",
+        Note{"a new history begins with an empty tree, although there are earlier data. To get them back, "
+             "stop all servers and use zabd restore",
              true});
-    return std::max(before_now, std::min(archived.epoch(), kFloorsUntil));
+    return std::max(before_now, std::min(evidence_.highest_archived().epoch(), kFloorsUntil));
 }
 
 std::string Succession::why_aside() const {
     if (fenced())
-        return "this server is fenced: a restore or recovery on other members has replaced its history. It keeps its "
-               "data. To join them, stop this server and move zabd/ out of its dataDir and dataLogDir. To continue "
-               "with these data instead, stop all servers and run zabd recover here.";
+        return "this server is fenced: another history counts instead of its own. It keeps its data. To join the "
+               "members that serve, stop this server and move zabd/ out of its dataDir and dataLogDir. If none do, "
+               "stop all servers. Then use zabd restore for the archive's state, or zabd recover for these data.";
     if (stray_line_)
         return server_name(*stray_line_) +
                " belongs to an ensemble that has this server's id and other members at other addresses, so this empty "

@@ -69,6 +69,7 @@ public:
     [[nodiscard]] bool wait_expired(const Client& client) const {
         if (read_only_.active()) return false;
         const auto& options = core_.options;
+        if (!role_.serving() && is_removed()) return true;
         const auto timeout = client.timeout;
         const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;
         if (connected && backlog_is_too_long()) return true;
@@ -117,6 +118,11 @@ public:
     [[nodiscard]] static Millis lease_length(Millis timeout) { return std::max(kLeaseMin, timeout / 4); }
 
 private:
+    /// And the client that has asked for it has its answer.
+    [[nodiscard]] bool is_removed() const {
+        const auto& members = core_.zab().members();
+        return !members.names(core_.options.zab.self) && core_.zxid_applied() >= members.committed().version();
+    }
     struct Waiters {
         std::set<ConnectionId> clients;
         Instant woken_for{};  // zab::QuorumPeer::confirmed_at(), when that last woke them

@@ -410,8 +410,8 @@ void Handshakes::resume_waiting(Outputs& out) {
 void Handshakes::time_passed(Outputs& out) {
     if (core_.now.monotonic >= former_lease_until_) end_former_lease();
     const bool evicted = core_.pipeline.residence() != Residence::kInMemory;
-    const bool unreadable = evicted || core_.zab().diverged();
-    if (availability_.read_only().active() && unreadable) {
+    const auto unreadable = [&] { return evicted || core_.zab().withholds_data(); };
+    if (availability_.read_only().active() && unreadable()) {
         end_read_only(out);
         out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(),
                                      evicted ? "not read-only any more: a snapshot needs the memory"
@@ -424,7 +424,7 @@ void Handshakes::time_passed(Outputs& out) {
     // we have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
                            (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
-    if (no_leader && core_.options.zab.serves_read_only && has_state && !unreadable) {
+    if (no_leader && core_.options.zab.serves_read_only && has_state && !unreadable()) {
         begin_read_only(out);
     } else {
         close_expired_waiters(out);

@@ -18,14 +18,15 @@ Millis lock_delay_left(Epoch accepted, WallTime now, Millis timeout_max, bool fi
 
 LockDelay::LockDelay(const CoreContext& core)
     : core_(core),
-      first_start_(!core.zab().hard_state().has_history ||
+      first_start_(!core.zab().hard_state().has_history || core.zab().hard_state().provenance != Provenance::kOwn ||
                    core.zab().hard_state().lineage.unused(core.zxid_applied())) {}
 
 void LockDelay::begin_serving(Outputs& out) {
     const auto& state = core_.zab().hard_state();
     if (std::exchange(begun_, true) || (!state.lineage.restored() && state.accepted_epoch < zab::kFloorsFrom)) return;
     const auto epoch = state.accepted_epoch + (core_.options.zab.standalone() ? 1 : 0);
-    const auto whole = core_.options.sessions.timeout_max;
+    auto whole = std::max<Millis>(core_.options.sessions.timeout_max, state.former_timeout);
+    for (const auto& [session, timeout] : core_.sessions.table().all()) whole = std::max(whole, timeout);  // of a copy
     const bool unused = state.lineage.unused(core_.zxid_applied());
     until_ = core_.now.monotonic + (unused ? whole : lock_delay_left(epoch, core_.now.wall, whole, first_start_));
     if (active()) core_.log(Event::Kind::kPeer, text(), out);

@@ -1,9 +1,9 @@
 // Holds the creation of ephemerals in a successor (zab/succession.hpp), until no client of the replaced history can still
 // believe that it has a lock. Other requests pass, unless they follow such a create in their session.
 //
-// Time      The delay ends maxSessionTimeout after the history began to serve, which its epoch tells. So it needs no
-//           state of its own, outlasts restarts, and holds on members that join empty. If the epoch does not fit the
-//           clock, a server waits the whole time at its first start in this history.
+// Time      The delay lasts for maxSessionTimeout, or for the longest timeout of a former session. It counts from when
+//           the history began to serve, which its epoch tells. So it outlasts restarts, and holds on members that join
+//           empty. If the epoch does not fit the clock, a server waits the whole time at its first start in this history.
 // Source    Chubby's lock-delay.
 #pragma once
 

@@ -46,6 +46,7 @@ void Lookups::serve(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     const auto context = WalkContext::of(core_.pipeline, core_.options, client.identities);
     auto found = std::visit([&](const auto& query) { return look_up(context, query); }, *client.lookup);
+    if (core_.zab().withholds_data()) std::visit([](auto& answer) { answer = {.error = kTreeWithheld}; }, found.answer);
     const auto request = parse_request(found.frame, client.heard);
     ZABD_ASSERT(request);
     const auto work = found.nodes_read * Work::kItem + Work::of_bytes(found.answer_bytes);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <expected>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,7 +28,8 @@ std::vector<zab::LearnerStatus> connected_servers(const EnsembleContext& core) {
                        .up_to_date = true,
                        .multi_address = own.zab.multi_address,
                        .link = LinkId::kNone,
-                       .checks_lines = true});
+                       .checks_lines = true,
+                       .can_be_asked = true});
     return servers;
 }
 
@@ -84,7 +86,7 @@ std::map<LinkId, ServerId> servers_to_check(const EnsembleContext& core, const w
     };
     std::map<LinkId, ServerId> servers;
     for (const auto& one : connected_servers(core)) {
-        if (!one.up_to_date || !one.checks_lines || !next.servers.contains(one.server)) continue;
+        if (!one.can_be_asked || !next.servers.contains(one.server)) continue;
         if (!members.contains(one.server) || !stays(members.at(one.server), next.servers.at(one.server)))
             servers[one.link] = one.server;
     }
@@ -117,9 +119,23 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const EnsembleCo
     if (auto why = why_ports_collide(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)
         return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
-    if (const auto why = zab.why_cannot_reconfigure(next->membership); !why.empty())
-        return refuse(kNewConfigNoQuorum, "the new members would have no quorum: " + why);
     return std::move(*next);
+}
+
+std::set<ServerId> newcomers(const EnsembleContext& core, const wire::EnsembleLines& next) {
+    std::set<ServerId> servers;
+    for (const auto& [server, line] : next.servers)
+        if (!core.zab().members().committed().lines.servers.contains(server)) servers.insert(server);
+    return servers;
+}
+
+bool needs_newcomer(const EnsembleContext& core, const zab::Configuration& next) {
+    const auto servers = newcomers(core, next.lines);
+    const auto synchronises = [&](const zab::LearnerStatus& one) {
+        return !one.up_to_date && servers.contains(one.server) && next.membership.votes(one.server);
+    };
+    return std::ranges::any_of(core.zab().learners(), synchronises) &&
+           !core.zab().why_cannot_reconfigure(next.membership).empty();
 }
 
 }  // namespace
@@ -128,9 +144,15 @@ bool Reconfigs::propose(LinkId origin, const Requester& requester, std::string_v
     ZABD_ASSERT(!waiting_);
     const auto next = next_members(core_, body, in_progress_);
     std::map<LinkId, ServerId> servers;
-    // A client without permission must not hold up writes, nor make members try addresses.
-    if (next && core_.pipeline.may_reconfig(requester)) servers = servers_to_check(core_, next->lines);
-    if (servers.empty()) {
+    std::optional<zab::Membership> lacks_quorum;
+    // A client without permission must not hold up writes, make members try addresses, or let a server in.
+    if (next && core_.pipeline.may_reconfig(requester)) {
+        core_.pipeline.step_zab(zab::Invite{newcomers(core_, next->lines)}, out);
+        if (!core_.zab().accepts()) return false;  // a new server has ended our epoch, and the request is lost with it
+        servers = servers_to_check(core_, next->lines);
+        if (needs_newcomer(core_, *next)) lacks_quorum = next->membership;
+    }
+    if (servers.empty() && !lacks_quorum) {
         decide(requester, body, {}, out);
         return true;
     }
@@ -149,6 +171,7 @@ bool Reconfigs::propose(LinkId origin, const Requester& requester, std::string_v
                        .identities = {requester.identities.begin(), requester.identities.end()},
                        .body = std::string(body),
                        .unanswered = std::move(servers),
+                       .lacks_quorum = std::move(lacks_quorum),
                        .deadline = core_.zab().uptime() + kCheckTimeout};
     core_.pipeline.pause_proposals(true);
     return false;
@@ -160,6 +183,14 @@ void Reconfigs::on(const LineChecked& checked) {
     if (!asked || checked.objection.empty()) return;
     waiting_->objection = "at " + zab::server_name(asked.mapped()) + ", " + objection_text(checked.objection);
     waiting_->unanswered.clear();
+    waiting_->lacks_quorum.reset();
+}
+
+bool Reconfigs::wait_is_over() const {
+    if (!core_.pipeline.proposer().may_prepare() || !core_.zab().accepts()) return false;
+    if (core_.zab().uptime() >= waiting_->deadline) return true;
+    const auto& next = waiting_->lacks_quorum;
+    return waiting_->unanswered.empty() && (!next || core_.zab().why_cannot_reconfigure(*next).empty());
 }
 
 LinkId Reconfigs::propose_checked(Outputs& out) {
@@ -185,6 +216,9 @@ std::optional<Reconfigs::Waiting> Reconfigs::end_waiting() {
 void Reconfigs::decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out) {
     ZABD_ASSERT(core_.zab().accepts());
     auto next = next_members(core_, body, in_progress_);
+    if (const auto why = next ? core_.zab().why_cannot_reconfigure(next->membership) : ""; !why.empty())
+        next = std::unexpected(
+            ReconfigRefusal{wire::ErrorCode::kNewConfigNoQuorum, "the new members would have no quorum: " + why});
     if (next && !objection.empty()) next = std::unexpected(ReconfigRefusal{wire::ErrorCode::kBadArguments, objection});
     if (next) {
         core_.pipeline.submit(requester, Proposer::Reconfig{next->text}, out);

@@ -2,8 +2,11 @@
 // lines that a server could not read, or with which it could not serve.
 //
 // Rules     Each request becomes one transaction: the new members, or an error. Only a server itself knows its other
-//           ports, its addresses and its certificate. So each synchronised server whose addresses change is asked first
+//           ports, its addresses and its certificate. So each connected server whose addresses change is asked first
 //           (CheckLine). An objection refuses the request, and so does silence.
+//           New servers get no data before a permitted request names them. If the new members need one of them for a
+//           quorum, the request waits for it as long as for a check. If that is too short, the server still
+//           synchronises, so a later attempt succeeds.
 // Order     Nothing is proposed during the checks and the change, so other requests wait. A second reconfig that has
 //           waited gets ReconfigInProgress, even though the first is committed by then.
 #pragma once
@@ -33,10 +36,7 @@ public:
     /// False: the request waits for checks.
     bool propose(LinkId origin, const Requester& requester, std::string_view body, Outputs& out);
     void on(const LineChecked& checked);
-    [[nodiscard]] bool is_checked() const {
-        return waiting_ && (waiting_->unanswered.empty() || core_.zab().uptime() >= waiting_->deadline) &&
-               core_.pipeline.proposer().may_prepare();
-    }
+    [[nodiscard]] bool is_checked() const { return waiting_ && wait_is_over(); }
     /// Requires is_checked(), and that zab accepts proposals. Returns the request's origin.
     LinkId propose_checked(Outputs& out);
 
@@ -57,9 +57,11 @@ private:
         std::vector<wire::Id> identities;
         std::string body;
         std::map<LinkId, ServerId> unanswered;
+        std::optional<zab::Membership> lacks_quorum;  // until new servers have synchronised
         Instant deadline;
         std::string objection{};
     };
+    [[nodiscard]] bool wait_is_over() const;
     void decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out);
     std::optional<Waiting> end_waiting();
 

@@ -38,6 +38,8 @@ struct NodeView {
 
 /// The error of NodeAnswer and WalkAnswer while the tree is not in memory (Residence).
 inline constexpr auto kTreeEvicted = wire::ErrorCode::kThrottledOp;
+/// The same for a lookup while zab::QuorumPeer::withholds_data().
+inline constexpr auto kTreeWithheld = wire::ErrorCode::kRuntimeInconsistency;
 
 struct NodeQuery {
     std::string path;

@@ -47,6 +47,8 @@ Refusal refusal_of(wire::ErrorCode error) {
         case kSessionExpired:
         case kSessionMoved: return {503, "NotServing", "the session used for this request has expired: try again"};
         case kThrottledOp: return {503, "NotServing", "the server is overloaded: try again later"};
+        case kRuntimeInconsistency:
+            return {503, "NotServing", "this server cannot show that its data are current: see zabctl status"};
         default: return {500, "Internal", "the server answered with an error"};
     }
 }

@@ -27,8 +27,6 @@ core::Options core_options(const Config& config, WallTime start) {
     options.image_interval = Millis(50);
     options.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
     options.voters_min = config.standalone_enabled ? 2 : 1;
-    // Whatever writes that file may start so many new servers at once that they are a majority by their own lines.
-    options.zab.bootstrap.needs_all = !config.wanted_members_file.empty();
     options.audit = config.audit.enabled;
     options.prepare.acl_schemes.x509 = config.serves_tls() || config.auth_providers.contains("x509");
     options.prepare.acl_schemes.sasl = config.sasl.clients || config.auth_providers.contains("sasl");

@@ -223,7 +223,7 @@ void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
         "authProvider.*", as_auth_provider(config.auth_providers),
         "ZooKeeper's SASL and X.509 classes allow ACLs of their schemes, even if nobody can authenticate that way. Its "
         "ensemble class enables the next key. Its other classes give a warning, and custom classes an error",
-        {.controls_access = true});
+        {.controls_access = true, .may_be_empty = true});
     keys.add("ensembleAuthName", as_list(config.ensemble_names),
              "names of this ensemble. A client that sends another with the scheme `ensemble` is disconnected",
              {.controls_access = true, .as_given = true, .default_text = "any"});
@@ -307,7 +307,7 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("standaloneEnabled", as_bool(config.standalone_enabled),
              "`false`: a single participant is an ensemble, and needs `myid`, `initLimit` and `syncLimit`",
              {.no_prefixed_flag = true, .as_given = true});
-    keys.add("db.autocreate", as_flag(core.zab.bootstrap.allowed),
+    keys.add("db.autocreate", as_flag(core.zab.autocreate),
              "`false`: a new ensemble needs the [file `initialize`](operations.md#bootstrap-a-new-ensemble)");
     keys.add("zabd.wantedMembersFile", as_path(config.wanted_members_file),
              "a file of `server` lines. The leader [adds and removes "

@@ -127,6 +127,7 @@ KeyValue as_digest_algorithm(std::string& field) {
 KeyValue as_auth_provider(std::set<std::string>& field) {
     const auto parse = [&field](KeyInput input) {
         static constexpr std::string_view kPackage = "org.apache.zookeeper.server.auth.";
+        if (input.value.empty()) return accepted();
         if (!input.value.starts_with(kPackage))
             return error(
                 "is a Java class, which zabd cannot load. Remove the line to serve without this authentication");

@@ -104,7 +104,6 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
          .log_root = config_.log_dir,
          .log = log_options,
          .checkpoint = triggers,
-         .member = config_.ensemble.has_value(),
          .report = log_storage_change},
         {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded}));
     if (loader) pass_state();

@@ -7,6 +7,7 @@
 #include "server/system/server_log.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
+#include "storage/origin.hpp"
 
 #include <fmt/format.h>
 
@@ -108,6 +109,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     if (!former)
         return failure(former.error().code == ErrorKind::kCorrupt ? ErrorKind::kIo : former.error().code,
                        why_ + " The repair has failed: " + former.error().where);
+    if (found.copy == zab::IntactCopy::kInMemory) ZABD_TRY(storage::forget_origin(directory->layout()));
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {
         log_error("{}{} Moved log and checkpoint to {}; the leader will send new ones",

@@ -35,6 +35,17 @@ std::string voter_ids(const server::Config& config) {
     return ids;
 }
 
+std::filesystem::path real_home(const std::filesystem::path& data_dir) {
+    std::error_code ignored;
+    return weakly_canonical(absolute(storage::Layout(data_dir).home(), ignored), ignored);
+}
+
+void add_drill_flag(CLI::App& app, Purpose& purpose, const std::string& more_help = {}) {
+    app.add_flag_callback(
+        "--drill", [&purpose] { purpose = Purpose::kDrill; },
+        "Begin a drill or a clone, which never stops the original or writes into its archive" + more_help);
+}
+
 struct VerifyCommand {
     backup::VerifyOptions options;
     std::string place, config_file;
@@ -98,6 +109,7 @@ struct RestoreCommand {
         add_history_option(app, "--id", options.id, "ID of the new history, as that restore has printed it");
         app.add_option("--voters", voters, "Refuse unless zoo.cfg has these voters, as that restore has printed them")
             ->needs(config);
+        add_drill_flag(app, options.purpose, ". The default with --config and one --to that is not its dataDir");
     }
 
     [[nodiscard]] int run() {
@@ -120,6 +132,8 @@ struct RestoreCommand {
         auto stores = ZABD_TRY(stores_of(config.backup, from));
         options.command = command(config);
         options.takes_newest = !config_file.empty();
+        if (!config_file.empty() && to.size() == 1 && real_home(to.front()) != real_home(config.data_dir))
+            options.purpose = Purpose::kDrill;
         options.to.assign(to.begin(), to.end());
         options.log_to.assign(log_to.begin(), log_to.end());
         if (to.empty()) {
@@ -156,6 +170,7 @@ struct RestoreCommand {
 struct RecoverCommand {
     std::vector<std::string> members, to;
     bool confirmed = false;
+    Purpose purpose = Purpose::kSuccessor;
 
     void declare(CLI::App& app) {
         app.add_option("--members", members,
@@ -163,6 +178,7 @@ struct RecoverCommand {
             ->required();
         app.add_option("--to", to, "Empty directories that also get the state: the zoo.cfg or the dataDir of each");
         app.add_flag("-y,--yes", confirmed, "Do not ask");
+        add_drill_flag(app, purpose);
     }
 
     [[nodiscard]] int run() const {
@@ -173,7 +189,7 @@ struct RecoverCommand {
             std::cout << "nothing was changed\n";
             return kExitUnexpected;
         }
-        const auto report = candidates->recover();
+        const auto report = candidates->recover(purpose);
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << *report;
         return kExitNormal;

@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/in_place_migration.hpp"
-#include "server/maintenance/rollback_check.hpp"
+#include "server/maintenance/archive_lookout.hpp"
 #include "storage/backup/new_history.hpp"
 #include "storage/contents.hpp"
 #include "wire/ensemble_key.hpp"
@@ -68,8 +68,11 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
 Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
     const auto config = ZABD_TRY(server::read_config(member));
-    if (archives_.insert(config.backup.archive_directory).second)
-        archived_ = std::max(archived_, server::RollbackCheck(config).highest_archived());
+    if (!archives_.insert(config.backup.archive_directory).second) return config.layout();
+    server::ArchiveLookout lookout(config, {});
+    lookout.await(server::ArchiveLookout::Until::kTried,
+                  config.backup.archive_store.empty() ? zab::kArchiveWait : std::chrono::minutes(1));
+    for (const auto& read : lookout.take()) archived_ = std::max(archived_, read.highest);
     return config.layout();
 }
 
@@ -175,7 +178,7 @@ std::string RecoveryCandidates::plan() const {
         was_standalone(best_) ? "" : "- The other members must stay stopped until their directories are empty.\n");
 }
 
-Result<std::string> RecoveryCandidates::recover() {
+Result<std::string> RecoveryCandidates::recover(Purpose purpose) {
     std::vector<std::unique_ptr<storage::NewDirectory>> targets;  // all are locked before any is changed
     for (const auto& place : targets_) {
         // No server starts on a directory that begin() has left unfinished. It refuses one with other files.
@@ -188,6 +191,7 @@ Result<std::string> RecoveryCandidates::recover() {
     auto wishes = backup::default_history_options();
     wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
     wishes.epoch_replaced = epoch_highest_;
+    wishes.purpose = purpose;
     wishes.epoch_known = archived_.epoch();
     const auto history = ZABD_TRY(backup::NewHistory::begin(*best_.state, wishes));
     auto report = history.text() + "\n";

@@ -28,7 +28,7 @@ public:
     /// What each one has, what recover() would do, and what may be lost.
     [[nodiscard]] std::string plan() const;
     /// Returns a report, with the next steps.
-    Result<std::string> recover();
+    Result<std::string> recover(Purpose purpose);
 
 private:
     RecoveryCandidates() = default;

@@ -128,7 +128,7 @@ Result<void> Installation::retire_standalone() const {
     ZABD_TRY(stop_service());
     const storage::Layout data(kDataDirectory);
     if (is_present(data.home()) == false || is_present(data.members()) != false) return {};
-    auto aside = data.home().string() + ".standalone";
+    auto aside = data.retired_standalone().string();
     while (is_present(aside) == true) aside += '~';
     ZABD_TRY(move_entry(data.home(), aside));
     *out_ << "stopped the package's standalone server, and moved its data to " << aside << '\n';

@@ -139,6 +139,7 @@ Result<void> Archiver::write_due_log(Instant now) {
         ZABD_TRY(has_more && present.confirmed ? write_log(log, now) : Result<void>());
         return Source::not_serving();
     }
+    if (!own_ && present.lineage.is(Purpose::kDrill)) ZABD_TRY(check_unshared(present.lineage));
     if (!own_) resume_after_crash(present);
     own_ = present;
     ZABD_TRY(check_position(present, now));
@@ -152,6 +153,19 @@ Result<void> Archiver::write_due_log(Instant now) {
         base_at_ = now - std::clamp(Millis(log.to.time_ms - position_->base_time_ms), Millis(0), interval);
     base_due_ = base_ || !position_ || now - *base_at_ >= interval;
     return {};
+}
+
+/// Nobody knows where a command puts its files.
+Result<void> Archiver::check_unshared(const Lineage& drill) const {
+    if (!store_.write_only && !options_.on_stored) {
+        auto names = ZABD_TRY(options_.open_store()->list());
+        const auto files = Listing::of(std::move(names)).files;
+        if (files.empty() || files.begin()->first.zxid >= drill.first) return {};
+    }
+    return failure(ErrorKind::kBadConfig,
+                   store_.place +
+                       ": may be production's archive, and these data are a drill. Give it an empty directory or "
+                       "prefix, and no command. If it shall replace production, stop it and run zabd recover");
 }
 
 Result<void> Archiver::write_base_piece(Instant now, Pace pace) {

@@ -60,6 +60,7 @@ private:
 
     void find_staged();
     void resume_after_crash(const SourceState& present);
+    [[nodiscard]] Result<void> check_unshared(const Lineage& drill) const;
     Result<void> write_due_log(Instant now);
     Result<void> write_base_piece(Instant now, Pace pace);
     Result<void> collect_job(Instant now);

@@ -12,9 +12,20 @@ namespace {
 
 constexpr int kCheckBits = 16;  // the low bits of an id, which identify the restored state
 
-HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
-    constexpr std::uint64_t kNotSmall = std::uint64_t{1} << 62;
-    return static_cast<HistoryId>(kNotSmall | random << kCheckBits | ensemble >> (64 - kCheckBits));
+std::uint16_t check_bits_of(std::uint64_t ensemble) {
+    return static_cast<std::uint16_t>(ensemble >> (64 - kCheckBits));
+}
+
+HistoryId id_for(std::uint64_t ensemble, const NewHistoryOptions& options) {
+    const auto random = options.random << kCheckBits & ((std::uint64_t{1} << kPurposeShift) - 1);
+    return static_cast<HistoryId>(static_cast<std::uint64_t>(options.purpose) << kPurposeShift | random |
+                                  check_bits_of(ensemble));
+}
+
+std::chrono::seconds longest_timeout(const session::Table& sessions) {
+    Millis longest{0};
+    for (const auto& [session, timeout] : sessions.all()) longest = std::max(longest, timeout);
+    return std::min(std::chrono::ceil<std::chrono::seconds>(longest), kFormerTimeoutMax);
 }
 
 /// The epoch of the state itself, which must not depend on when the command runs. A recently restored history gets only
@@ -59,18 +70,18 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
     }
     const auto first = Zxid::of(std::min(wanted, raised), 1);
     const auto ensemble = ensemble_of(state, first.epoch());
-    if (options.id && id_for(ensemble, static_cast<std::uint64_t>(*options.id) >> kCheckBits) != options.id) {
+    if (options.id && static_cast<std::uint16_t>(*options.id) != check_bits_of(ensemble)) {
         return failure(ErrorKind::kBadConfig, "the id " + history_text(*options.id) +
                                                   " belongs to another state: give the same source as on the first "
                                                   "member, and all options that were printed there");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.
-    history.marks_ = {
-        .accepted_epoch = std::clamp(usual, wanted, kNewEpochMax),
-        .current_epoch = first.epoch(),
-        .ensemble = ensemble,
-        .lineage = {options.id.value_or(id_for(ensemble, options.random)), options.parent, former, first}};
+    history.marks_ = {.accepted_epoch = std::clamp(usual, wanted, kNewEpochMax),
+                      .current_epoch = first.epoch(),
+                      .ensemble = ensemble,
+                      .lineage = {options.id.value_or(id_for(ensemble, options)), options.parent, former, first},
+                      .former_timeout = longest_timeout(state.sessions())};
     history.epoch_ = options.id && options.epoch >= raised ? wanted : history.marks_.accepted_epoch;
     history.sessions_ended_ = state.sessions().size();
     history.ephemerals_deleted_ = state.begin_timeline(first);
@@ -102,9 +113,12 @@ std::string NewHistory::warning() const {
 
 std::string NewHistory::text() const {
     return fmt::format(
-        "a new history begins: epoch={} ensemble={:016x} nodes={} sessions_ended={} ephemerals_deleted={} history={}",
+        "a new history begins: epoch={} ensemble={:016x} nodes={} sessions_ended={} ephemerals_deleted={} history={}{}",
         epoch_, marks_.ensemble.value_or(0), state_->state().tree.node_count(), sessions_ended_, ephemerals_deleted_,
-        history_text(marks_.lineage.id));
+        history_text(marks_.lineage.id),
+        marks_.lineage.is(Purpose::kDrill)
+            ? "\nthis is a drill: it stops no other server, and needs an archive of its own"
+            : "");
 }
 
 }  // namespace zabd::backup

@@ -37,6 +37,7 @@ struct NewHistoryOptions {
     WallTime now{};
     WallTime state_time{};     // 0: unknown
     std::uint64_t random = 0;  // for the id
+    Purpose purpose = Purpose::kSuccessor;
     // Set by the operator, so that further members get the same history as the first:
     std::optional<Epoch> epoch{};
     std::optional<HistoryId> id{};

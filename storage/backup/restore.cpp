@@ -144,6 +144,7 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
     history_options.state_time = WallTime{replay.time_ms()};
     history_options.epoch = options.epoch;
     history_options.id = options.id;
+    history_options.purpose = options.purpose;
     const auto state = replay.release();
     const auto history = ZABD_TRY(NewHistory::begin(*state, history_options));
     const auto set_aside = ZABD_TRY(options.replaced ? begin_replacement(options, directories) : "");

@@ -29,6 +29,7 @@ struct RestoreOptions {
     std::optional<HistoryId> history{};  // the history to restore, if there are several
     std::optional<Epoch> epoch{};        // these two: of the new history (new_history.hpp)
     std::optional<HistoryId> id{};
+    Purpose purpose = Purpose::kSuccessor;
     bool takes_newest = false;               // history, as newest_history() finds it
     std::optional<ReplacedData> replaced{};  // if set, the only `to` may have data
 };

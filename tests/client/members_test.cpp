@@ -1,14 +1,16 @@
 // Options::follow_members. Needs an ensemble of server 1, and in ZABD_JOINING the lines of two servers that may join.
 #include "tests/client/support.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <utility>
 #include <vector>
 
 using namespace zabd::client;
 using namespace zabd::client::tests;
 
-TEST_CASE("clients spread over new members and leave removed ones, without a failed write", "[.][members]") {
+TEST_CASE("clients spread over new members and move off removed ones, which alone fail a write", "[.][members]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         // Each move takes up to a quarter of the timeout.
@@ -39,12 +41,15 @@ TEST_CASE("clients spread over new members and leave removed ones, without a fai
         const Reconfig grow{.joining = std::getenv("ZABD_JOINING")}, shrink{.leaving = "1"};
         co_await clients.front().reconfig(grow);
         co_await are_on(3, true);
-        co_await clients.front().reconfig(shrink);
+        CHECK(failed == 0);
+        const auto stays = std::ranges::find_if(clients, [](auto& one) { return one.server() != server_address(); });
+        const auto at_removed = std::ranges::count(clients, server_address(), &Client::server);
+        co_await stays->reconfig(shrink);
         co_await are_on(2, false);
         over = true;
         auto ended = eventually([&] { return writing == 0; });
         co_await std::move(ended);
-        CHECK(failed == 0);
+        CHECK(std::cmp_less_equal(failed, at_removed));
         for (const auto& client : clients) CHECK(client.counters().sessions_lost == 0);
     });
 }

@@ -55,8 +55,29 @@ class ChangingEnsemble(MixedEnsemble):
         self.members[number] = self._member(*self._made_of[number])
         if starts:
             self.launch(number)
-            self.await_all_in()
+            self.await_waiting(number)
         return line
+
+    def await_waiting(self, number: int) -> None:
+        """Waits until a server that is no member has reached the leader. Only ZooKeeper gives it data."""
+        def has_reached() -> bool:
+            said = f"server={number} is not a member"
+            return bool(self.mode(number)) or any(said in self[one].log_text() for one in self.of_kind(ZABD))
+        self.eventually(has_reached, f"{number} has not reached the leader")
+
+    def await_roles(self, timeout: float = SECONDS) -> tuple[int, list[int]]:
+        """Does not wait for servers that the leader does not list."""
+        def all_in() -> tuple[int, list[int]] | None:
+            modes = self.modes()
+            leaders = [number for number, mode in modes.items() if mode == "leader"]
+            idle = [number for number, mode in modes.items() if mode in (None, "read-only")]
+            if len(leaders) != 1:
+                return None
+            listed = self[leaders[0]].word("conf") if idle else ""
+            if idle and ("\nserver." not in listed or any(f"\nserver.{number}=" in listed for number in idle)):
+                return None
+            return leaders[0], [number for number, mode in modes.items() if mode == "follower"]
+        return self.eventually(all_in, "not all members serve", timeout)
 
     def become(self, number: int, kind: str, keeps_files: bool = False) -> None:
         text = self[number].config_file.read_text()
@@ -92,12 +113,12 @@ class ChangingEnsemble(MixedEnsemble):
         return done.stdout + done.stderr
 
     def grow_and_shrink(self, lines: dict[int, str], seed: int, writes_at: int) -> tuple[Load, Writer]:
-        """Adds the lines and removes servers 1 and 2. Returns the clients that have worked meanwhile."""
-        clients = {number: [server] for number, server in self.members.items()}
+        """Adds the lines and removes servers 1 and 2, whose clients move to 3. Returns the clients that have worked."""
+        clients = {n: [server, self[3]] if n < 3 else [server] for n, server in self.members.items()}
         with Load(clients, seed, timeout_ms=LONG_TIMEOUT_MS, mixed=bool(self.of_kind(ZOOKEEPER))) as load:
-            writer = Writer("writer", [self[writes_at]])
+            writer = Writer("writer", [self[writes_at], self[3]])
             for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
-                load.await_answers()
+                load.await_answers(*self.lines())
                 self.zabctl("members", *words)
             load.await_answers()
             writer.stop()

@@ -88,6 +88,12 @@ class Ensemble:
             self[number].launch()
             self._started.add(number)
 
+    def launch_initialized(self, *numbers):
+        """As launch(), for empty members that shall found an ensemble without the others."""
+        for number in numbers:
+            (self[number].data_dir / "initialize").touch()
+        self.launch(*numbers)
+
     def kill(self, *numbers):
         """As a power cut would end them, all at once."""
         for number in numbers:

@@ -18,7 +18,7 @@ from operated import Fault, Site
 from waiting import SECONDS
 from wire import Op
 
-# How long after the last step servers may still begin to serve. Empty servers wait 5 s for a silent one.
+# How long after the last step servers may still begin to serve.
 # On a slow machine the operator stops too early. That tests less, but fails no test.
 PATIENCE_SECONDS = 10
 REFUSAL_CODES = (2, 3)      # of a server that systemd does not restart

@@ -10,7 +10,8 @@ import harness
 from waiting import eventually
 
 RECOVERED = re.compile(r"recovered (zxid=\S+) (nodes=\d+) ")
-NO_DATA = ("lock", "lock.mdb", "running.log", "figures", "slow-requests", "log.+7fffffffffffffff")
+BIRTH_TIMES = ("running.log", "origin", "origin-link")      # by which a start recognises a file copy
+NO_DATA = (*BIRTH_TIMES, "lock", "lock.mdb", "figures", "slow-requests", "log.+7fffffffffffffff")
 ZEROS = bytes(1 << 16)
 
 
@@ -43,11 +44,11 @@ def data_files(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
 
 
 def put_back(copy: pathlib.Path, directory: pathlib.Path, as_file_copy: bool = False) -> None:
-    """Unless `as_file_copy`, a start treats the files as those of its own crash."""
+    """Unless `as_file_copy`, this is like a volume's snapshot: a start treats the files as its own."""
     shutil.rmtree(directory, ignore_errors=True)
     shutil.copytree(copy, directory, copy_function=_copy_file, ignore=lambda place, names: [
         name for name in names
-        if pathlib.Path(place, name).is_socket() or (name == "running.log" and not as_file_copy)])
+        if pathlib.Path(place, name).is_socket() or (name in BIRTH_TIMES and not as_file_copy)])
 
 
 def _copy_file(source: str, target: str) -> None:

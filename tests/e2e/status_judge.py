@@ -22,6 +22,14 @@ def status(servers: Sequence[Any], *options: str) -> subprocess.CompletedProcess
                           text=True, timeout=SECONDS)
 
 
+def await_in_status(server: Any, text: str) -> str:
+    """Returns the status that has the text."""
+    def said() -> str:
+        done = status([server])
+        return done.stdout + done.stderr
+    return eventually(lambda: found if text in (found := said()) else None, said)
+
+
 def judge(servers: Sequence[Any], green: bool) -> str:
     """Waits until both the servers' behaviour and the status are as `green` says; the text of the status."""
     eventually(lambda: (all([_commits(one, green) for one in servers]) and (green or _agree(servers))) == green,

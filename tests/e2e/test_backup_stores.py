@@ -217,7 +217,10 @@ def test_restores_set_the_data_aside_and_take_the_history_of_their_time(tmp_path
     assert (server.data_dir / "zabd.before-restore-1/hard-state").read_text() == "rot"
     assert (tmp_path / "log/zabd.before-restore-3/log").exists() and (server.data_dir / "audit.log").exists()
 
-    with harness.zabd(tmp_path / "started empty", archiving(tmp_path / "archive")) as empty:
+    empty = harness.zabd(tmp_path / "started empty", archiving(tmp_path / "archive"))
+    empty.data_dir.mkdir(exist_ok=True)
+    (empty.data_dir / "initialize").touch()
+    with empty:
         create(empty, "/x")
     assert "--history" in zabd("restore", "--config", server.config_file, code=2).stderr
 

@@ -125,8 +125,10 @@ def test_new_servers_wait_for_the_one_with_the_data(standalone, security, tmp_pa
         for number in (2, 3):
             ensemble[number].write_config(**lines, **of_others)
         ensemble.launch(2, 3)
+        hears_a_leader = standalone == "false" and not security
         for number in (2, 3):
-            ensemble[number].await_in_log("founds no new ensemble, because there are data at server=1")
+            ensemble[number].await_in_log("server=1 leads an ensemble that does not list this server" if hears_a_leader
+                                          else "founds no new ensemble, because there are data at server=1")
         restart(ensemble, 1, lines)
         assert ensemble.await_all_in() == 1
         assert "/kept" in ensemble.tree(3)

@@ -67,7 +67,7 @@ def write(server: harness.Server, path: str) -> None:
 def test_the_first_start_of_a_member_waits(disk: SmallDisk, ensemble: Ensemble, fill: Fill) -> None:
     member = on_disk(ensemble[1], disk)
     fill(disk)
-    ensemble.launch(1, 2)
+    ensemble.launch(1, 2, 3)
     await_waiting(member, "open its data")
     said = member.log_text()
     throughout(ATTEMPTS_SECONDS, lambda: member.log_text() == said, member.log_text)

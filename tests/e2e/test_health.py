@@ -51,7 +51,7 @@ class WithLoner(AdminEnsemble):
 def test_two_leaders_are_red(tmp_path: pathlib.Path) -> None:
     ensemble = WithLoner(tmp_path, standaloneEnabled="false")
     try:
-        ensemble.launch(1, 2, 3)
+        ensemble.launch_initialized(1, 2, 3)
         ensemble.eventually(lambda: all(ensemble.modes().values()), "not all serve")
         judge(list(ensemble.members.values()), green=False)
         eventually(lambda: "the servers disagree" in status([ensemble[1]]).stdout)

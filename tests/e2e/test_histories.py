@@ -14,8 +14,9 @@ from admin_ensemble import AdminEnsemble
 from backups import archiving, await_archived, create, restored_tree, run, session, zabctl, zabd, zxid_of
 from ensemble import Ensemble
 from every_kind import tree_of
-from starts import put_back, start_once
+from starts import put_back
 from test_adoption import RECORDED
+from status_judge import await_in_status
 from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -83,8 +84,9 @@ def test_a_lone_server_that_was_set_back_is_refused(witness, tmp_path):
         shutil.copy(server.data_dir / position, tmp_path / "copy" / position)
         archive.rename(tmp_path / "away")
     put_back(tmp_path / "copy", server.data_dir)
-    start = start_once(server)
-    assert start.code == 3 and "is an old copy" in start.log
+    server.launch()
+    await_in_status(server, "is an old copy")
+    assert server.stop() == 0
     assert "Start the server with" in zabd("recover", "-y", "--members", server.data_dir).stdout
     with server:
         assert "/early" in tree_of(server) and token_at(server) > token
@@ -301,7 +303,7 @@ def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(orig
         ensemble.kill_all()
         ensemble.wipe(2)
         ensemble.wipe(3)
-        ensemble.launch(2, 3)
+        ensemble.launch_initialized(2, 3)
         create(ensemble[ensemble.await_leader()], "/new")
         ensemble.launch(1)
         ensemble[1].await_in_log("has the history of another ensemble")

@@ -305,7 +305,7 @@ def test_a_new_member_with_a_plaintext_port_is_noticed(source, certificates, tmp
         assert over_tls(certificates, port, "reconfig", "--add", with_ports(first, None, port))[0] == 0
         ensemble[2].write_config(**dict([as_observer(line).split("=")]), clientPortAddress=None)
         ensemble.launch(2)
-        ensemble.eventually(lambda: ensemble.mode(2), "2 does not serve")
+        ensemble.await_waiting(2)
         results = [over_tls(certificates, port, "members", "add", line, *more) for more in (["--dry-run"], [])]
         await_in_status(certificates, port, "in plaintext to server.2")
         for code, text in results:

@@ -11,6 +11,7 @@ import pytest
 import harness
 import wire
 from backups import create, zabd
+from ensemble import Ensemble
 from waiting import SECONDS, eventually
 from wire import Mode, Op
 
@@ -33,6 +34,21 @@ def test_a_job_that_must_not_wait_gives_up(tmp_path):
         job = subprocess.run(job_command(server, "--timeout 1h lock /lock --wait 0"), capture_output=True, text=True,
                              timeout=SECONDS)
         assert job.returncode == 4 and "after a restore or recovery" in job.stderr
+
+
+def test_locks_wait_for_the_longest_former_session_also_at_members_that_join_empty(tmp_path):
+    with Ensemble(tmp_path, maxSessionTimeout=3_600_000) as ensemble:
+        with wire.RawConnection(harness.HOST, ensemble[1].port) as link:
+            link.connect(timeout_ms=3_600_000)
+            ensemble.kill_all()
+        zabd("recover", "--yes", "--members", ensemble[1].config_file)
+        for number in (2, 3):
+            ensemble.wipe(number)
+        for member in ensemble.members.values():
+            member.write_config(maxSessionTimeout=4000)
+        ensemble.launch(1, 2, 3)
+        for member in ensemble.members.values():
+            member.await_in_log(r"locks and other ephemerals wait for 3\d\d\d s")
 
 
 def test_the_log_says_why_a_held_create_was_slow(tmp_path):

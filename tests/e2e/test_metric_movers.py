@@ -21,7 +21,7 @@ from admin import WithAdmin, admin_server
 from admin_ensemble import AdminEnsemble
 from backups import archiving, create, metric, session
 from bad_disks import BadDiskEnsemble
-from changing import ChangingEnsemble, as_observer
+from changing import ChangingEnsemble, as_observer, new_line
 from ensemble import WORDS
 from exposition import metrics
 from http_sessions import getting
@@ -463,6 +463,8 @@ def test_members_come_and_go(meter, tmp_path):
         leader = ensemble.admin(1)
         assert learners() == [0, 0, 0, 0, 0]
         line = ensemble.newcomer(2)
+        assert learners() == [0, 0, 0, 0, 0]
+        assert ensemble.reconfig(joining=",".join([line, new_line(3), new_line(4)])) == Err.NEW_CONFIG_NO_QUORUM
         eventually(lambda: learners() == [1, 1, 0, 1, 0], learners)
         ensemble.zabctl("members", "add", as_observer(line))
         eventually(lambda: learners() == [1, 0, 0, 0, 1], learners)

@@ -1,6 +1,5 @@
 """A new ensemble forms as people start it: with some members not there yet, and beside members that have a history."""
 
-import itertools
 import pathlib
 from collections.abc import Callable, Iterator
 
@@ -45,29 +44,15 @@ def read(server: harness.Server, path: str) -> bytes:
         return data
 
 
-@pytest.mark.parametrize("first, second", itertools.permutations((1, 2, 3), 2))
-@pytest.mark.timed
-def test_two_of_three_are_enough_in_every_order(make_ensemble: Make, first: int, second: int) -> None:
+@pytest.mark.parametrize("late", [1, 2, 3])
+def test_a_new_ensemble_waits_for_all_its_voters(make_ensemble: Make, late: int) -> None:
     ensemble = make_ensemble(voters=3)
-    third = 6 - first - second
-    ensemble.launch(first)
-    ensemble[first].await_in_log("listens on")
-    ensemble.launch(second)
-    with timings.measure("two of three form a new ensemble", at_most=20):
-        ensemble.await_leader()
-    ensemble.eventually(lambda: any(f"without server={third}" in ensemble[n].log_text() for n in (first, second)),
-                        "no log names the absent member")
-    create(ensemble[first], "/a", b"early")
-    ensemble.launch(third)
+    first, second = ensemble.others(late)
+    ensemble.launch(first, second)
+    ensemble[first].await_in_log(rf"no leader.*not heard: server={late}\..*create the file initialize")
+    assert set(ensemble.modes().values()) == {None}
+    ensemble.launch(late)
     ensemble.await_converged()
-    assert read(ensemble[third], "/a") == b"early"
-
-
-def test_all_three_together_do_not_wait(make_ensemble: Make) -> None:
-    ensemble = make_ensemble(voters=3)
-    ensemble.launch(1, 2, 3)
-    ensemble.await_all_in()
-    assert not any("without server=" in member.log_text() for member in ensemble.members.values())
 
 
 @pytest.mark.timed
@@ -97,7 +82,7 @@ def test_a_member_with_a_history_that_comes_late_keeps_it_and_stays_out(make_ens
     ensemble.kill_all()
     ensemble.wipe(1)
     ensemble.wipe(2)
-    ensemble.launch(1, 2)
+    ensemble.launch_initialized(1, 2)
     ensemble.await_leader()
     create(ensemble[1], "/new")
 

@@ -257,7 +257,10 @@ def test_the_log_fills_the_gap_before_another_members_first_base(tmp_path: pathl
             zxid, time_ms = hex(zxid_of(first)), time.time_ns() // 1_000_000
             eventually(lambda: time.time_ns() // 1_000_000 > time_ms)
             link.result(Op.DELETE, wire.delete("/app/kept"))
-        create(first, "/b", "/c", "/d", data=bytes(900_000))
+        create(first, "/b")
+        with session(first) as link:
+            eventually(lambda: link.result(Op.SET_DATA, wire.set_data("/b", bytes(900_000))) and
+                       not (late.data_dir / "zabd/log/0000000000000001.log").exists())
         ensemble.stop(3)
         late.write_config(**admin_config(late.admin_port), **keys)
         ensemble.launch(3)

@@ -18,11 +18,11 @@ from collections.abc import Callable, Mapping
 import pytest
 
 import harness
-import status_judge
 from backups import create, flip, zabd
 from manual import block, blocks, sections
 from omissions import CarelessSite, Stopped, unknowable
 from operated import Fault, Site
+from starts import put_back
 from waiting import SECONDS
 
 PAGES = ("operations.md", "backup.md", "recovery.md")
@@ -182,14 +182,9 @@ def remove_a_voter(site, stop, restart):
 
 
 @procedure("operations.md#grow-one-server-to-three", before=standalone, refusal=NAMES_THE_MEMBER)
-def grow_to_three(site, add_own_line, add_other_lines):
-    site.type(1, add_own_line)
-    three_members(site, (2,))
-    if 2 in site.awake() and site.does("wait until zk2 has heard zk1"):
-        site.eventually(lambda: "there are data at server=1" in status_judge.status([site[2]]).stdout, "not heard")
-    three_members(site, (3,))
-    time.sleep(6)       # a slow operator: longer than empty servers wait for a silent one
-    site.type(1, add_other_lines)
+def grow_to_three(site, add_lines):
+    three_members(site, (2, 3))
+    site.type(1, add_lines)
 
 
 @procedure("operations.md#change-several-voters-at-once", after=(1,),
@@ -416,7 +411,7 @@ def roll_volumes_back(site):
     running = site.awake()
     for number in running:
         site.pause(number)
-        shutil.copytree(site[number].data_dir, site[number].directory / "volume")
+        put_back(site[number].data_dir, site[number].directory / "volume")
         site.resume(number)
     site.type(1, "zabctl create /mistake")
     site.each(running, "systemctl stop zabd\nrm -r /var/lib/zabd; mv volume /var/lib/zabd\n")

@@ -28,9 +28,9 @@ def test_one_grows_to_three_and_five_and_shrinks_to_three_others(tmp_path: pathl
         lines = {number: ensemble.newcomer(number) for number in (2, 3, 4, 5)}
         load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=1)
         load.judge()
-        for client in load.clients.values():
-            assert len(client.sessions) == 1 and not client.closed
-            assert UNKNOWN not in [call.result for call in client.calls]
+        assert [len(client.sessions) for client in load.clients.values()] == [1] * 5
+        for number in (3, 4, 5):
+            assert not load[number].closed and UNKNOWN not in [call.result for call in load[number].calls]
         assert ensemble.lines() == {number: lines[number] for number in (3, 4, 5)}
         ensemble.kill_all()
         ensemble.launch(3, 4)
@@ -41,11 +41,12 @@ def test_the_watch_fires_on_every_server_at_each_change(ensemble: ChangingEnsemb
     line = ensemble.newcomer(4)
     for change in ({"joining": as_observer(line)}, {"leaving": str(ensemble.leader())}, {"joining": line}):
         with contextlib.ExitStack() as ends:
-            watchers = [ends.enter_context(wire.open_session(server)) for server in ensemble.members.values()]
+            members = [ensemble[number] for number in ensemble.lines()]
+            watchers = [ends.enter_context(wire.open_session(server)) for server in members]
             for watcher in watchers:
                 watcher.result(Op.GET_DATA, wire.get_data(CONFIG, watch=True))
             assert ensemble.reconfig(None, **change) == Err.OK
-            assert [watcher.receive().path for watcher in watchers] == [CONFIG] * 4
+            assert [watcher.receive().path for watcher in watchers] == [CONFIG] * len(members)
         ensemble.await_all_in()
 
 

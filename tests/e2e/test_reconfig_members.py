@@ -28,7 +28,7 @@ def test_a_dry_run_tells_the_steps_that_the_command_then_takes(ensemble: Changin
     line, before = ensemble.newcomer(4), ensemble.config()
     told = json.loads(ensemble.zabctl("--json", "members", "replace", 1, line, "--dry-run"))
     assert told["steps"] == [
-        f"server.4 at {ensemble[4].address} answers, and has this ensemble's data",
+        f"server.4 at {ensemble[4].address} answers, and has not synchronised yet, as is usual for a new member",
         "a quorum now: 2 of 3 participants serve; not server.1",
         "a quorum after step 1: 2 of 3 participants serve; not server.1",
         "a quorum after step 2: 3 of 3 participants serve",

@@ -53,8 +53,8 @@ def test_one_three_five_three_with_a_zookeeper_member(tmp_path: pathlib.Path, se
         assert [len(client.sessions) for client in load.clients.values()] == [1] * 5
         # The first to acknowledge leads next. If either leader is ZooKeeper, members close their clients' connections.
         if kinds[1] == kinds[ensemble.await_leader()] == ZABD:
-            assert [number for number in ensemble.of_kind(ZABD) if load.clients[number].closed] == []
-        assert {ensemble.config(number) for number in kinds} == {ensemble.config()}
+            assert [number for number in (3, 4, 5) if kinds[number] == ZABD and load[number].closed] == []
+        assert {ensemble.config(number) for number in (3, 4, 5)} == {ensemble.config()}
         assert ensemble.lines() == {number: lines[number] for number in (3, 4, 5)}
         ensemble.kill(1, 2, 3)
         ensemble.await_all_in()

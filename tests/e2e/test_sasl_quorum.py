@@ -78,7 +78,7 @@ def test_dials_that_cross_at_a_start_cause_no_warning(tmp_path: pathlib.Path) ->
 def assert_kept_out(directory: pathlib.Path, right: dict[str, str], wrong: dict[str, str], why: str) -> None:
     ensemble = Ensemble(directory / "ensemble", config={**right, **REQUIRED})
     ensemble[3].write_config(**wrong)
-    ensemble.launch(1, 2, 3)
+    ensemble.launch_initialized(1, 2, 3)
     try:
         ensemble.await_leader()
         ensemble[1].await_in_log(f"refused a connection of another server .*SASL: {why}")

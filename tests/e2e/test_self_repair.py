@@ -11,6 +11,7 @@ from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from backups import create, flip, metric, session, zabd
 from ensemble import Ensemble
+from starts import put_back
 from waiting import eventually
 from wire import Op
 
@@ -26,8 +27,7 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
         create(ensemble[2], "/early")
         eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 2)
         ensemble.kill(2)
-        shutil.copytree(ensemble[2].data_dir, tmp_path / "copy", ignore=lambda place, names: [
-            name for name in names if pathlib.Path(place, name).is_socket() or name == "running.log"])
+        put_back(ensemble[2].data_dir, tmp_path / "copy")
         create(ensemble[ensemble.await_leader()], "/after-the-copy")
         eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 1)
         ensemble.launch(2)
@@ -81,7 +81,7 @@ def test_a_standalone_server_reports_damage_and_serves(tmp_path: pathlib.Path) -
 def give_another_tree(ensemble: Ensemble, tmp_path: pathlib.Path) -> None:
     """To member 3, before the first start."""
     def copy(source: int, target: int) -> None:
-        harness.run("cp", "-a", ensemble[source].data_dir / "zabd", ensemble[target].data_dir)
+        put_back(ensemble[source].data_dir / "zabd", ensemble[target].data_dir / "zabd")
 
     with harness.zabd(tmp_path / "alone", dataDir=ensemble[1].data_dir) as alone:
         create(alone, "/same", "/changed")

@@ -13,19 +13,13 @@ from changing import ChangingEnsemble
 from ensemble import Ensemble
 from every_kind import tree_of
 from mixed import ZABD
+from status_judge import await_in_status
 from test_mixed_failures import on_disk
 from test_start_checks import without
 from waiting import eventually
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
-
-
-def await_in_status(server, text):
-    def status():
-        return run("sh", "-c", '"$ZABCTL_BINARY" --server "$0" status 2>&1; true', server.address).stdout
-
-    eventually(lambda: text in status(), status)
 
 
 def restart_without(ensemble, number, *removed):
@@ -117,7 +111,7 @@ def test_an_empty_member_of_a_clone_with_a_line_of_production_stays_out(tmp_path
             clone.kill(number)
 
 
-def test_tokens_rise_if_a_standalone_server_starts_empty_beside_its_archive(tmp_path):
+def test_tokens_rise_if_a_standalone_server_is_initialized_beside_its_archive(tmp_path):
     (tmp_path / "archive").mkdir()
     keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}
     with harness.zabd(tmp_path, **keys) as server:
@@ -125,6 +119,7 @@ def test_tokens_rise_if_a_standalone_server_starts_empty_beside_its_archive(tmp_
         eventually(lambda: list((tmp_path / "archive").glob("*.base")), server.log_text)
         token = zxid_of(server)
     shutil.rmtree(server.data_dir / "zabd")
+    (server.data_dir / "initialize").touch()
     with server:
         create(server, "/new")
         assert zxid_of(server) >> 32 > token >> 32
@@ -148,12 +143,11 @@ def test_the_founders_of_a_join_need_all_voters_to_be_empty(tmp_path):
         ensemble.kill_all()
         reports = ensemble[1].log_text().count("no leader yet")
         start_as_founders(1, 2)
-        # By the second report, other empty servers would have taken the silent voter for an empty one.
         eventually(lambda: ensemble[1].log_text().count("no leader yet") >= reports + 2, ensemble.logs)
         assert "leader" not in ensemble.modes().values()
 
 
-def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(tmp_path):
+def test_tokens_rise_and_locks_wait_if_empty_servers_are_initialized_beside_their_archive(tmp_path):
     (tmp_path / "archive").mkdir()
     keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}
     with Ensemble(tmp_path, config=keys) as ensemble:
@@ -166,7 +160,7 @@ def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(
             ensemble.wipe(number)
             if number != 1:
                 ensemble[number].write_config(**{"zabd.archive.directory": None})
-        ensemble.launch(*ensemble.voters)
+        ensemble.launch_initialized(1, 3)
         await_in_status(ensemble[3], "locks and other ephemerals wait for 3")
         create(ensemble[1], "/new")
         assert zxid_of(ensemble[1]) >> 32 > token >> 32

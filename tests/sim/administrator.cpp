@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kStepMax = seconds(8);         // two failed elections and a synchronisation
 constexpr Duration kHangNoticed = seconds(11);    // a checkpoint is due, and then overdue
 constexpr Duration kHysteresis = seconds(4);      // a follower whose own disk has just hung is trusted later (lag.hpp)
-constexpr Duration kFoundingTime = seconds(7);    // by then empty servers have given up on a silent one
+constexpr Duration kFoundingTime = seconds(7);    // by then a silent voter counts as absent
 constexpr Duration kPriorityTaken = seconds(12);  // by then a leader has tried to transfer its leadership
 
 void list_members(const std::vector<Server*>& servers, core::Options& options) {
@@ -111,7 +111,14 @@ void Administrator::add_voter() {
     auto& added = move_any(spares_, members_);
     stage_.trace.event("administrator: adds server {}", number(added.id()));
     start_as_member(added);
-    await(running(), "the start of a new voter");
+    // It gets data once a voter lists it. Until then, a leader that lists it may lack a quorum.
+    auto& leader = await(running(&added), "the start of a new voter");
+    auto candidates = running(&added);
+    if (down) std::erase(candidates, &leader);
+    auto& first = any_of(candidates);
+    stop(first);
+    start_as_member(first);
+    await(running(), "the first restart for a new voter");
     restart_in_turn([this](core::Options& options) { list_members(members_, options); });
     if (down) start_as_member(*down);
     await(members_, "a voter was added");

@@ -81,7 +81,7 @@ bool Operator::spares_disk_of(Server& server) {
     const auto is_idle = [](const auto& client) { return !client->waits_for(wire::OpCode::kReconfig); };
     auto others = members.membership.voters();
     others.erase(server.id());
-    if (!std::ranges::all_of(world_.servers(), is_settled) || !std::ranges::all_of(world_.clients(), is_idle) ||
+    if (!std::ranges::all_of(world_.members(), is_settled) || !std::ranges::all_of(world_.clients(), is_idle) ||
         !members.membership.has_quorum(others))
         return false;
     server.set_file(members.text);

@@ -85,6 +85,7 @@ enum class Bug : std::uint8_t {
     // of mishandled data
     kNoTimelines,  // as in 0.3.0
     kArchiveIgnored,
+    kCopyUnrecognised,
 };
 
 struct BugName {
@@ -161,6 +162,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kDeadlockOnChange, "deadlock-on-change"},
     BugName{Bug::kNoTimelines, "no-timelines"},
     BugName{Bug::kArchiveIgnored, "archive-ignored"},
+    BugName{Bug::kCopyUnrecognised, "copy-unrecognised"},
 };
 
 /// The bug planted in this run, if any.

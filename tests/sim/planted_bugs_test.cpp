@@ -1,5 +1,6 @@
 // The checkers are tested: each planted bug must be found, by the invariant that it breaks, within so many seeds.
 #include "tests/catch.hpp"
+#include "tests/sim/careless/world.hpp"
 #include "tests/sim/mishandled/world.hpp"
 #include "tests/sim/world.hpp"
 
@@ -26,6 +27,7 @@ struct Case {
     bool reconfigures = false;
     bool crowded = false;
     bool mishandled = false;
+    bool careless = false;
     bool only_hung_disks = false;
     bool racing_reads = false;
 };
@@ -45,7 +47,11 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) 
             options.crowded = c.crowded;
             options.only_hung_disks = c.only_hung_disks;
             options.racing_reads = c.racing_reads;
-            c.mishandled ? mishandled::World(seed, {bug}, false).run() : World(options).run();
+            if (c.careless) {
+                careless::World(seed, {bug}, false).run();
+            } else {
+                c.mishandled ? mishandled::World(seed, {bug}, false).run() : World(options).run();
+            }
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
         }
@@ -191,6 +197,16 @@ TEST_CASE("without timelines or the archive, mishandled data break each promise"
         {Bug::kArchiveIgnored, 100, {"I-ARCHIVE"}},
     }));
     c.mishandled = true;
+    expect_found(c);
+}
+
+TEST_CASE("a server that overlooks a file copy, or its archive, is found", "[planted]") {
+    auto c = GENERATE(values<Case>({
+        {Bug::kCopyUnrecognised, 200, {"I-ACK"}},
+        {Bug::kCopyUnrecognised, 400, {"I-MONO"}},
+        {Bug::kArchiveIgnored, 100, {"I-FENCE"}},
+    }));
+    c.careless = true;
     expect_found(c);
 }
 

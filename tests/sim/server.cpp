@@ -189,6 +189,7 @@ Result<void> Server::recover() {
     const auto stands_at = state.summary.zxid;
     options_.core.start = now().wall;
     draw_release(opened->begin.hard_state);
+    look_at_archive(opened->begin, !inherited.empty());
     driver_ = std::make_unique<core::Driver>(options_.core, std::move(opened->begin), static_cast<Host&>(*this));
     std::set<Zxid> log;
     for (auto& [zxid, txn] : opened->records) {
@@ -231,6 +232,14 @@ void Server::draw_release(HardState& found) {
     if (!old) return;
     stage_.trace.event("server {} keeps no timelines", number(id()));
     found.timelines.clear();
+}
+
+void Server::look_at_archive(const core::Recovered& found, bool is_hot) {
+    if (options_.archive_time_max == Duration(0)) return;
+    options_.core.zab.evidence.archives = 1;
+    options_.core.zab.evidence.wait = is_hot ? Millis(0) : zab::kArchiveWait;
+    const auto read = read_archive ? read_archive(found.hard_state, found.zxid) : core::ArchiveRead{};
+    after(stage_.starts.mostly_short(Duration(0), options_.archive_time_max), [this, read] { command(read); });
 }
 
 void Server::disk_was_lost(bool empty) {

@@ -63,6 +63,7 @@ struct ServerOptions {
     Duration turn_max{0};       // inputs that come up to so long after a batch share the next one. 0: each has its own
     Duration usual_fsync{0};    // see storage::CommitDelay
     bool certificates = false;  // each client presents one
+    Duration archive_time_max{0};  // for which a start reads the archive. 0: there is none
 };
 
 /// The defaults: there is none.
@@ -105,6 +106,8 @@ public:
     [[nodiscard]] bool member() const { return options_.store.member; }
     /// The process ended by itself. `power`: because its machine lost power.
     std::function<void(bool power)> on_death;
+    /// What a start finds in the archive. If empty: nothing.
+    std::function<core::ArchiveRead(const HardState& state, Zxid last)> read_archive;
     // For callers that print what happens; may be empty.
     std::function<void(ServerId to, std::string_view notification)> on_notification;
     std::function<void(const core::Event&)> on_event;
@@ -206,6 +209,7 @@ private:
 
     Result<void> recover();
     void draw_release(HardState& found);
+    void look_at_archive(const core::Recovered& found, bool is_hot);
     void restore(const core::Input& input);
     void open_batch();
     void step(const core::Input& input);

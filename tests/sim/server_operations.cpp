@@ -46,6 +46,7 @@ void Server::observe(const core::LookupAnswered& output) {
     const auto path = lookups_.at(output.connection);
     lookups_.erase(output.connection);
     const auto& answer = std::get<core::NodeAnswer>(*output.answer);
+    if (answer.error == core::kTreeWithheld && !status().serving) return;
     if (answer.error == core::kTreeEvicted || oracle_.zxid() != core().inspect().zxid_applied()) return;
     const auto* node = oracle_.model().find(path);
     if ((node == nullptr) != (answer.error == wire::ErrorCode::kNoNode) ||

@@ -103,6 +103,12 @@ void Store::wipe() {
     twins_.clear();
 }
 
+void Store::initialize() {
+    disk_.make_directories(options_.layout.root()).value();
+    disk_.create(options_.layout.initialize_file(), false).value();
+    disk_.sync_directory(options_.layout.root()).value();
+}
+
 Store::Image Store::image() const {
     Image image{.disk = disk_.clone(), .twins = {}};
     for (const auto& twin : twins_) image.twins.push_back(twin.stored());
@@ -113,6 +119,10 @@ void Store::become(const Image& image) {
     disk_.become(image.disk);
     twins_.clear();
     for (const auto& images : image.twins) twins_.emplace_back(disk_, stage_.planted).restore(images);
+}
+
+void Store::mark_as_copy() {
+    if (disk_.exists(options_.layout.format()).value()) storage::mark_as_copy(files_, options_.layout).value();
 }
 
 void Store::put_image_back() {
@@ -154,7 +164,7 @@ Result<Store::Opened> Store::recover() {
         return {};
     };
     const auto on_record = [&](LogRecord record) { opened.records.push_back(std::move(record)); };
-    auto found = ZABD_TRY(storage::recover(all, options_.member, {restorer.visitor(), on_state, on_record}));
+    auto found = ZABD_TRY(storage::recover(all, {restorer.visitor(), on_state, on_record}));
     hard_state_ = std::move(found.hard_state);
     valid.log = std::move(found.log);
     use(std::move(valid));

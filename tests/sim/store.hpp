@@ -49,6 +49,8 @@ public:
     void create(const core::ImportedState& state, const storage::ImportedEpochs& marks);
     /// Empties the disk.
     void wipe();
+    /// Creates the file `initialize`.
+    void initialize();
     /// See corrupt_at_rest().
     bool corrupt_log();
     /// The next open() puts log and checkpoint aside.
@@ -61,6 +63,8 @@ public:
     [[nodiscard]] Image image() const;
     /// The image may be of another server.
     void become(const Image& image);
+    /// As a start does with a file copy. Otherwise an image is like a volume's snapshot.
+    void mark_as_copy();
     /// Saves a copy of the disk, to be put back later.
     void take_image() { image_ = image(); }
     [[nodiscard]] bool has_image() const { return image_.has_value(); }

@@ -142,7 +142,7 @@ World::World(const WorldOptions& options)
         client_options.mix.bulk = options.crowded;
         client_options.mix.keeper = options.seed % 3 == 2;
         if (options.aged) client_options.xid_last = INT32_MAX - static_cast<Xid>(random.below(100));
-        client_options.pinned = ensemble() && random.per_mille(100);
+        client_options.pinned = ensemble() && random.per_mille(100) && !options.reconfigures;
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }
     nemesis_ = std::make_unique<Nemesis>(*this, course_);
@@ -164,6 +164,7 @@ void World::make_servers(std::size_t voters) {
         (n <= voters ? voting : observing).insert(ServerId{static_cast<std::uint8_t>(n)});
     options.core.zab.membership = zab::Membership(voting, observing);
     options.store.member = voters + observers > 1;
+    if (stage_.starts.per_mille(300)) options.archive_time_max = milliseconds(200);
     if (!options.store.member) options.core.zab.window_bytes_max = core::Options{}.zab.window_bytes_max;
     // An epoch has to last for as long as it takes to send a snapshot.
     if (options.store.member) options.core.zab.counter_max = std::max<Counter>(options.core.zab.counter_max, 400);
@@ -226,11 +227,10 @@ void World::run() {
     if (!corrupt_) demand_quiet();
     if (!corrupt_) end_sessions();
     if (!corrupt_) cut_power_at_last();
-    const auto& oracle = servers_.front()->oracle();
+    const auto& oracle = members().front()->oracle();
     stage_.trace.event("the end at zxid {:#x} nodes {}", oracle.zxid().value, oracle.model().nodes().size());
 }
 
-/// In the order of docs/recovery.md: empty members that hear no recovered one would form an ensemble of their own.
 void World::begin_recovered() {
     auto& recovered = *servers_.front();
     start(recovered);
@@ -242,7 +242,7 @@ void World::begin_recovered() {
         violated("I-LIVE", "the empty members do not join the recovered ones");
 }
 
-/// Some voters may come late, but never so many that the others are no quorum.
+/// Some voters may come late, but never so many that the others are no quorum. These then get the file `initialize`.
 void World::begin() {
     auto& random = stage_.random;
     if (began(Origin::Way::kRecovered)) return begin_recovered();
@@ -255,6 +255,7 @@ void World::begin() {
     for (auto n = order.size(); n > 1; --n) std::swap(order[n - 1], order[random.below(n)]);
     const auto voters = std::ranges::count_if(order, [](const auto* server) { return server->votes(); });
     auto late = random.below(static_cast<std::size_t>(voters - 1) / 2 + 1);
+    const bool initializes = late > 0 && !options_.origin;
     const auto between = random.coin() ? milliseconds(100) : seconds(10);
     Duration wait{0};
     for (auto* server : order) {
@@ -263,6 +264,7 @@ void World::begin() {
             restart(*server, kFormingMax + random.between(Duration(0), seconds(30)));
             continue;
         }
+        if (initializes) server->store().initialize();
         restart(*server, wait);
         wait += random.between(Duration(0), between);
     }
@@ -368,10 +370,19 @@ Server* World::leader() {
     return found == servers_.end() ? nullptr : found->get();
 }
 
+std::vector<Server*> World::members() {
+    const auto* leads = operator_ ? leader() : nullptr;
+    std::vector<Server*> listed;
+    for (const auto& server : servers_)
+        if (!leads || leads->core().inspect().members().committed().lines.servers.contains(server->id()))
+            listed.push_back(server.get());
+    return listed;
+}
+
 bool World::converged() {
     if (!ensemble()) return servers_.front()->accepts();
     const auto* leads = leader();
-    return leads && std::ranges::all_of(servers_, [&](const auto& server) {
+    return leads && std::ranges::all_of(members(), [&](const auto& server) {
                if (!server->accepts()) return false;
                const auto status = server->status();
                return status.serving && status.leader == leads->id();
@@ -393,8 +404,8 @@ void World::demand_progress() {
 }
 
 bool World::all_quiet() {
-    const auto zxid = servers_.front()->oracle().zxid();
-    return std::ranges::all_of(servers_, [&](const auto& server) {
+    const auto zxid = members().front()->oracle().zxid();
+    return std::ranges::all_of(members(), [&](const auto& server) {
         return server->accepts() && server->status().outstanding == 0 && server->oracle().zxid() == zxid;
     });
 }
@@ -407,23 +418,23 @@ void World::demand_quiet() {
     };
     const auto end = virtual_time() + kQuietMax;
     run_for(kOnItsWayMax);
-    for (Zxid before = kZxidUnknown; !quiet() || before != servers_.front()->oracle().zxid();) {
+    for (Zxid before = kZxidUnknown; !quiet() || before != members().front()->oracle().zxid();) {
         if (virtual_time() > end) violated("I-LIVE", "requests are not answered though all is healed");
-        before = servers_.front()->oracle().zxid();
+        before = members().front()->oracle().zxid();
         run_for(seconds(1));  // for its events to arrive
     }
-    for (const auto& checker : checkers_) checker->on_quiet(servers_.front()->oracle().model());
+    for (const auto& checker : checkers_) checker->on_quiet(members().front()->oracle().model());
     demand_equal_states();
 }
 
 /// Of digests the history sees to it, at every zxid.
 void World::demand_equal_states() {
     const auto key_of = [](const auto& server) { return server->core().inspect().zab().hard_state().secret; };
-    for (const auto& server : servers_)
-        if (key_of(server) != key_of(servers_.front()))
+    for (const auto* server : members())
+        if (key_of(server) != key_of(members().front()))
             violated("I-SESS", "all is healed, but the members' keys differ");
     const auto zxid = history_.zxid_committed();
-    for (const auto& server : servers_)
+    for (const auto* server : members())
         if (server->oracle().zxid() != zxid)
             violated("I-DUR", fmt::format("server {} stands at {:#x} though all is healed, and {:#x} was committed",
                                           number(server->id()), server->oracle().zxid().value, zxid.value));
@@ -438,12 +449,12 @@ void World::end_sessions() {
     for (auto& client : clients_) client->retire();
     const auto ended = [&] {
         return converged() && all_quiet() &&
-               std::ranges::all_of(servers_, [](const auto& server) { return server->status().sessions == 0; });
+               std::ranges::all_of(members(), [](const auto& server) { return server->status().sessions == 0; });
     };
     if (!run_until(kQuietMax, ended)) violated("I-LIVE", "sessions of silent clients do not end");
-    for (const auto& server : servers_)
+    for (const auto* server : members())
         if (server->status().ephemerals != 0) violated("I-SESS", "ephemerals are left, and no session");
-    for (const auto& server : servers_) {
+    for (const auto* server : members()) {
         const auto health = server->core().inspect().health();
         if (!health.differing.empty() || (health.refusal && health.refusal->kind == wire::RefusalKind::kNotServing))
             violated("I-LIVE", "all is healed, but a server's health record says:\n" + wire::health_lines(health));
@@ -459,6 +470,11 @@ void World::cut_power_at_last() {
     demand_convergence();
     for (auto& server : servers_) {
         server->check_invariants();
+        if (std::ranges::count(members(), server.get()) == 0) {
+            if (server->status().serving)
+                violated("I-LEAK", fmt::format("server {} serves, but is no member", number(server->id())));
+            continue;
+        }
         if (server->oracle().zxid() < told)
             violated("I-DUR", fmt::format("server {} serves at {:#x} after a power cut, and {:#x} was committed",
                                           number(server->id()), server->oracle().zxid().value, told.value));

@@ -82,7 +82,9 @@ public:
     [[nodiscard]] bool began(Origin::Way way) const { return options_.origin && options_.origin->way() == way; }
     /// The voter that leads and serves; nullptr: there is none.
     [[nodiscard]] Server* leader();
-    /// All servers serve, under one leader.
+    /// The servers that the leader lists. Without a leader, all.
+    [[nodiscard]] std::vector<Server*> members();
+    /// All members serve, under one leader.
     [[nodiscard]] bool converged();
     /// Starts a stopped server again after `wait`.
     void restart(Server& server, Duration wait);

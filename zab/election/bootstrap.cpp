@@ -22,11 +22,6 @@ bool has_lost_history(const ElectionMessage& message) {
     return message.notification.zxid == -1 && message.notification.epoch > 0;
 }
 
-/// Empty, and it never took part in an epoch.
-bool is_new(const ElectionMessage& message) {
-    return is_empty(message.notification) && message.notification.epoch == 0;
-}
-
 /// The server has a history, had one, or is in an ensemble that runs. Following and leading ZooKeeper servers report
 /// epoch 0 until their epoch is established.
 bool has_history(const ElectionMessage& message) {
@@ -64,6 +59,9 @@ void Bootstrap::on(Instant now, const ElectionMessage& message) {
 
 void Bootstrap::note_data(const ElectionMessage& message) {
     const bool abstains = membership_.votes(message.from) && message.notification.leader == wire::kNoVote;
+    with_earlier_data_.erase(message.from);
+    if (const auto& zabd = message.notification.zabd; zabd && zabd->earlier_data)
+        with_earlier_data_.insert(message.from);
     if (has_history(message)) {
         with_data_[message.from] = message.notification.config;
     } else if (!abstains) {
@@ -84,32 +82,27 @@ Millis Bootstrap::silent_for(Instant now, ServerId voter) const {
     return now - (heard == heard_at_.end() ? begun_at_.value_or(now) : heard->second);
 }
 
-Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here) {
-    std::set<ServerId> new_voters{self_};
-    bool all_are_empty = !history_exists(), all_are_present = true, others_are_absent = true;
+Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unreachable, Verdict best) {
+    bool all_are_empty = may_be_new(), all_have_copies = true, all_are_present = true;
     for (const auto voter : membership_.voters()) {
         if (voter == self_) continue;
         const auto found = messages_.find(voter);
-        const auto* message = found == messages_.end() ? nullptr : &found->second;
-        const bool empty = message && is_empty(message->notification);
-        const bool heard = message && !absent(now, voter) && !unreachable.contains(voter);
-        all_are_empty = all_are_empty && empty;
-        all_are_present = all_are_present && heard && awaits_epoch(*message) && !has_lost_history(*message);
-        if (heard && is_new(*message)) {
-            new_voters.insert(voter);
-        } else if (!empty && !absent(now, voter)) {
-            others_are_absent = false;
-        }
+        if (found == messages_.end()) return Verdict::kWait;
+        const auto& message = found->second;
+        const bool copied = has_copy(message.notification);
+        all_are_empty = all_are_empty && is_empty(message.notification);
+        all_have_copies = all_have_copies && copied;
+        all_are_present = all_are_present && !absent(now, voter) && !unreachable.contains(voter) &&
+                          awaits_epoch(message) && (copied || !has_lost_history(message));
     }
     if (!all_are_empty) all_empty_since_.reset();
-    if (all_are_empty && empty_here) {
+    if (all_are_empty && best == Verdict::kNew) {
         if (!all_empty_since_) all_empty_since_ = now;
         const auto wait = membership_.voters().size() == 1 ? Millis(0) : kObjectionWindow;
         return now - *all_empty_since_ >= wait ? Verdict::kNew : Verdict::kWait;
     }
-    if (all_are_present) return Verdict::kSupport;
-    const bool assumed = empty_here && others_are_absent && !history_exists() && membership_.has_quorum(new_voters);
-    return assumed ? Verdict::kAssumedNew : Verdict::kWait;
+    if (!all_are_present) return Verdict::kWait;
+    return all_have_copies && best == Verdict::kCopies ? Verdict::kCopies : Verdict::kSupport;
 }
 
 }  // namespace zabd::zab

@@ -1,15 +1,13 @@
-// Decides when a voter without a history may take part in an election, above all to bootstrap a new ensemble.
+// Decides when a voter takes part in an election although its data prove nothing.
 //
-// Rules     Such a voter may have lost transactions that it acknowledged, so other voters do not count it until it has
-//           synchronised (hazard Z-15). It takes part nevertheless in the election of a leader
-//           1. of a new ensemble: all voters report that they have no history, and no voter contradicts for a while;
-//           2. of a new ensemble, by assumption: a quorum reports that, and the other voters have been silent for
-//              kAbsence. A voter that ever reported a history is waited for, however long it is away. With
-//              BootstrapOptions::needs_all or an archived history, so is any other;
-//           3. with a history: all voters are present, and none knows that it lost its own. A transaction that none of
-//              them has exists nowhere.
-//           There is no new ensemble while any server is known to have data, be it a voter here or not.
-//           Nor does a server found one beside data that were set aside.
+// Rules     A voter that is empty, or has a file copy, may have lost transactions that it acknowledged. So other voters
+//           do not count it until it has synchronised (hazard Z-15). It takes part only if all voters are present, and
+//           1. all are empty, and none contradicts for a while: they found an ensemble. No server may be known to have
+//              data, or evidence of earlier data (evidence.hpp), be it a voter here or not;
+//           2. all have copies: the newest leads, as a successor (succession.hpp);
+//           3. others have a history, and none knows that it lost its own: it supports one of them. The leader decides
+//              whether they are enough (leader/discovery.hpp).
+//           A silent voter is waited for, however long it is away.
 // Effects   none. Time is an argument.
 //
 // The evidence is the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a
@@ -43,10 +41,14 @@ struct Vote {
 [[nodiscard]] bool might_found_ensemble(const wire::Notification& notification);
 [[nodiscard]] inline wire::Notification data_notice() { return {.zabd = {{.established = true}}}; }
 
+[[nodiscard]] inline bool has_copy(const wire::Notification& notification) {
+    return notification.zabd && notification.zabd->copied;
+}
+
 class Bootstrap {
 public:
     /// A voter that has been silent for so long counts as absent. Longer than the longest pause between two
-    /// notifications of a looking voter, and than it takes to start the next server by hand.
+    /// notifications of a looking voter.
     static constexpr Millis kAbsence{5000};
 
     Bootstrap(ServerId self, const Membership& membership) : self_(self), membership_(membership) {}
@@ -58,12 +60,15 @@ public:
     /// Any message, from any server.
     void note_data(const ElectionMessage& message);
 
-    enum class Verdict : std::uint8_t { kWait, kNew, kAssumedNew, kSupport };  // the last three: cases 1, 2, 3 above
-    /// `empty_here`: our server never took part in an epoch either, and it may form a new ensemble.
-    [[nodiscard]] Verdict judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here);
+    enum class Verdict : std::uint8_t { kWait, kNew, kCopies, kSupport };  // the last three: cases 1, 2, 3 above
+    /// `best`: kNew if our own server may found an ensemble, kCopies if it has a copy, else kSupport.
+    [[nodiscard]] Verdict judge(Instant now, const std::set<ServerId>& unreachable, Verdict best);
     /// The servers that report a history, each with its server lines.
     [[nodiscard]] const std::map<ServerId, std::string>& with_data() const { return with_data_; }
     [[nodiscard]] bool history_exists() const { return !with_data_.empty(); }
+    /// The empty servers that report evidence of earlier data.
+    [[nodiscard]] const std::set<ServerId>& with_earlier_data() const { return with_earlier_data_; }
+    [[nodiscard]] bool may_be_new() const { return with_data_.empty() && with_earlier_data_.empty(); }
 
     /// A voter has a restored or recovered state that is still unused, so it expects empty ones.
     [[nodiscard]] bool restored_voter_waits() const;
@@ -79,6 +84,7 @@ private:
     std::map<ServerId, ElectionMessage> messages_;
     std::map<ServerId, Instant> heard_at_;
     std::map<ServerId, std::string> with_data_;
+    std::set<ServerId> with_earlier_data_;
     std::optional<Instant> all_empty_since_;
 };
 

@@ -40,16 +40,15 @@ bool is_newer(const Vote& one, const Vote& other) {
 
 }  // namespace
 
-Election::Election(ServerId self, Membership membership, std::string config_text, BootstrapOptions forming,
-                   std::vector<Branch> archived)
+Election::Election(ServerId self, Membership membership, std::string config_text, bool autocreate)
     : self_(self),
       membership_(std::move(membership)),
       config_text_(std::move(config_text)),
-      forming_(forming),
+      autocreate_(autocreate),
       bootstrap_(self_, membership_),
       availability_(self_, membership_, bootstrap_),
       peer_members_(self_, membership_),
-      peer_timelines_(self_, bootstrap_, std::move(archived)),
+      peer_timelines_(self_, bootstrap_),
       ranking_(membership_) {}
 
 // --- a round ---------------------------------------------------------------------------------------------------------
@@ -65,17 +64,14 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     established_ = false;
     tally_.begin_round();
     eligibility_ = own.zxid ? Eligibility::kHistory : Eligibility::kNone;
-    disk_is_new_ = !own.zxid && own.disk_is_new;
-    peer_timelines_.begin(own.identity, own.current_epoch, own.zxid.value_or(Zxid{}) != Zxid{});
+    begun_ = own;
+    peer_timelines_.begin(own.identity, own.current_epoch, own.has_records || own.zxid.value_or(Zxid{}) != Zxid{},
+                          own.archived);
     bootstrap_.begin(now);
     decide_at_.reset();
     successor_.reset();
     begun_at_ = now;
-    own_ = {};
-    if (membership_.votes(self_)) {
-        const auto zxid = own.zxid ? static_cast<std::int64_t>(own.zxid->value) : -1;
-        own_ = {number(self_), zxid, own.current_epoch};
-    }
+    own_ = membership_.votes(self_) ? own_vote() : Vote{};
     if (own.designated && own.zxid && membership_.may_lead(*own.designated))
         return decide({number(*own.designated), static_cast<std::int64_t>(own.zxid->value), own.current_epoch});
     if (own.successor && own.zxid && membership_.votes(self_) && membership_.may_lead(*own.successor))
@@ -87,6 +83,16 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     send_to_all(out);
     update_eligibility(now, out);
     look_for_quorum(now);
+}
+
+Vote Election::own_vote() const {
+    const auto with = [&](Zxid last) {
+        return Vote{number(self_), static_cast<std::int64_t>(last.value), begun_.current_epoch};
+    };
+    if (begun_.zxid) return with(*begun_.zxid);
+    if (eligibility_ == Eligibility::kNew) return with(Zxid{});
+    if (eligibility_ == Eligibility::kCopies) return with(begun_.copy.value());
+    return {number(self_), -1, std::max<Epoch>(begun_.current_epoch, begun_.copy || begun_.awaits_archive ? 1 : 0)};
 }
 
 /// Do other voters count our vote?
@@ -273,22 +279,26 @@ bool Election::leader_agrees(Tally::Among among, const PeerVote& peer) const {
 
 void Election::update_eligibility(Instant now, std::vector<Output>& out) {
     using enum Bootstrap::Verdict;
-    if (eligibility_ == Eligibility::kHistory || !looking() || !membership_.votes(self_)) return;
+    if (eligibility_ == Eligibility::kHistory || begun_.awaits_archive || !looking() || !membership_.votes(self_))
+        return;
     if (eligibility_ == Eligibility::kNew) {
-        if (bootstrap_.history_exists()) set_eligibility(now, Eligibility::kNone, out);
+        if (!bootstrap_.may_be_new()) set_eligibility(now, Eligibility::kNone, out);
         return;
     }
-    const auto verdict =
-        bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && forming_.allowed && !forming_.set_aside);
-    const bool may_support = own_.epoch == 0 && (forming_.allowed || bootstrap_.restored_voter_waits());
-    if (verdict == kNew || (verdict == kAssumedNew && !forming_.needs_all && forming_.archived == Zxid{})) {
-        if (verdict == kAssumedNew) out.emplace_back(availability_.bootstrap_warning(now));
-        set_eligibility(now, Eligibility::kNew, out);
-    } else if (const auto eligibility =
-                   verdict == kSupport && may_support ? Eligibility::kSupports : Eligibility::kNone;
-               eligibility != eligibility_) {
-        set_eligibility(now, eligibility, out);
-    }
+    const bool no_hints = begun_.earlier_data.empty() && bootstrap_.with_earlier_data().empty();
+    const bool may_found = begun_.disk_is_new && autocreate_ && no_hints;
+    // A voter that has only promised the first epoch has no history, but stands. Hints must stop that founding too.
+    const bool may_support = begun_.copy || (begun_.current_epoch == 0 && (no_hints || bootstrap_.history_exists()) &&
+                                             (autocreate_ || bootstrap_.restored_voter_waits()));
+    const auto verdict = bootstrap_.judge(now, availability_.unreachable(),
+                                          begun_.copy ? kCopies
+                                          : may_found ? kNew
+                                                      : kSupport);
+    const auto eligibility = verdict == kNew                      ? Eligibility::kNew
+                             : verdict == kCopies                 ? Eligibility::kCopies
+                             : verdict == kSupport && may_support ? Eligibility::kSupports
+                                                                  : Eligibility::kNone;
+    if (eligibility != eligibility_) set_eligibility(now, eligibility, out);
 }
 
 void Election::set_eligibility(Instant now, Eligibility eligibility, std::vector<Output>& out) {
@@ -299,7 +309,7 @@ void Election::set_eligibility(Instant now, Eligibility eligibility, std::vector
     eligibility_ = eligibility;
     successor_.reset();
     tally_.clear_votes();
-    own_.zxid = eligibility == Eligibility::kNew ? 0 : -1;
+    own_ = own_vote();
     change_vote(now, first_choice(), out);
     if (!takes_part()) return;
     for (const auto& [voter, message] : bootstrap_.messages()) {
@@ -438,23 +448,23 @@ void Election::send_to_all(std::vector<Output>& out) const {
 Notification Election::notification() const {
     const auto preference = ranking_.preference_of(self_);
     const auto& identity = peer_timelines_.identity();
-    return {
-        .state = state_,
-        .leader = vote_.leader,
-        .zxid = vote_.zxid,
-        .round = tally_.round(),
-        .epoch = vote_.epoch,
-        .version = 2,
-        .config = established_ && !lines_in_use_.empty() ? lines_in_use_ : config_text_,
-        .zabd = wire::NotificationExtension{.ensemble = identity.ensemble,
-                                            .established = established_,
-                                            .disk_full = !preference.has_disk_space,
-                                            .priority = preference.priority,
-                                            .history = identity.history,
-                                            .branch = identity.branch,
-                                            .restored = identity.restored,
-                                            .archived = !established_ && own_.zxid <= 0 && forming_.archived != Zxid{},
-                                            .remoteness = preference.remoteness}};
+    return {.state = state_,
+            .leader = vote_.leader,
+            .zxid = vote_.zxid,
+            .round = tally_.round(),
+            .epoch = vote_.epoch,
+            .version = 2,
+            .config = established_ && !lines_in_use_.empty() ? lines_in_use_ : config_text_,
+            .zabd = wire::NotificationExtension{.ensemble = identity.ensemble,
+                                                .established = established_,
+                                                .disk_full = !preference.has_disk_space,
+                                                .priority = preference.priority,
+                                                .history = identity.history,
+                                                .branch = identity.branch,
+                                                .restored = identity.restored,
+                                                .earlier_data = !established_ && !begun_.earlier_data.empty(),
+                                                .copied = !established_ && begun_.copy.has_value(),
+                                                .remoteness = preference.remoteness}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------
@@ -469,27 +479,40 @@ std::string Election::why_not_followed() const {
     return established_ ? "" : availability_.why_not_followed(config_text_) + peer_timelines_.why_blocked();
 }
 
-std::string Election::why_no_leader(Instant now) const {
-    auto text = availability_.why_no_leader(now, config_text_);
-    if (membership_.votes(self_) && own_.zxid == -1) {
-        text += disk_is_new_ ? " This server is empty" : " This server has lost its history";
-        text += ", so its vote does not count until it has synchronised with a leader";
-        const bool might_be_new = disk_is_new_ && !bootstrap_.history_exists();
-        if (might_be_new && !forming_.allowed)
-            text +=
-                " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start "
-                "again";
-        if (might_be_new && forming_.allowed && forming_.set_aside)
-            text +=
-                ". It founds no new ensemble, because its dataDir has a member's former data. Put those back, or start "
-                "a member that has data. To begin with an empty tree, move them out of dataDir and start again";
-        text += "." + availability_.why_not_new(config_text_);
+std::optional<ServerId> Election::omitted_by() const {
+    for (const auto& [server, message] : bootstrap_.messages()) {
+        const auto& received = message.notification;
+        if (received.state != PeerState::kLeading || !received.zabd || !received.zabd->established) continue;
+        const auto members = wire::readable_server_lines(received.config).servers;
+        if (!members.empty() && !members.contains(self_)) return server;
     }
+    return std::nullopt;
+}
+
+std::string Election::why_not_counted() const {
+    const std::string until = ", so its vote does not count until it has synchronised with a leader";
+    if (begun_.copy) return " This server's data are a file copy" + until + ", or all voters are running on copies.";
+    if (!begun_.disk_is_new)
+        return " This server has lost its history" + until + "." + availability_.why_not_new(config_text_);
+    auto text = " This server is empty" + until + "." + availability_.why_not_new(config_text_);
+    if (bootstrap_.history_exists()) return text;
+    if (!begun_.earlier_data.empty()) return text + " " + begun_.earlier_data;
+    if (!bootstrap_.may_be_new()) return text;
+    return text +
+           (autocreate_ ? " A new ensemble begins when all its voters are running." : " It has db.autocreate=false.") +
+           " If the ensemble has had data, start a member that has them, or use zabd restore. Only if it is new, "
+           "create the file initialize in the dataDir of a quorum, and start these again.";
+}
+
+std::string Election::why_no_leader(Instant now) const {
+    if (begun_.awaits_archive) return "no leader yet: this server reads its archive, and then votes.";
+    auto text = availability_.why_no_leader(now, config_text_);
+    if (membership_.votes(self_) && own_.zxid == -1) text += why_not_counted();
     auto able = availability_.heard_with_history(now);
     if (own_.zxid >= 0) able.insert(self_);
     const bool has_survivor = peer_timelines_.identity().key != 0 || bootstrap_.history_exists();
     const bool recovered = peer_timelines_.identity().unused || bootstrap_.restored_voter_waits();
-    if (has_survivor && !recovered && !membership_.has_quorum(able))
+    if (has_survivor && (!recovered || begun_.copy) && !membership_.has_quorum(able))
         text += " Only if a quorum has lost its data for good, run zabd recover on the best survivor.";
     if (peer_timelines_.identity().unused && !membership_.votes(self_) && able.empty())
         text += " If only this observer has the recovered data, make it a voter in every zoo.cfg.";

@@ -16,8 +16,9 @@
 //   to that follower breaks. Then it votes as usual.
 // - A voter that has just failed to gather a quorum yields: at first it does not stand, and votes only for a history as
 //   new as its own. So it ranks last also among ZooKeeper servers, and still leads if no other server can.
-// - A voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk may have
-//   lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
+// - A voter whose data prove nothing sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
+//   may have lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp. If it must not be taken
+//   for an empty one, it sends an epoch above 0.
 // - A voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
 // - Voters whose server lines differ by one voter elect together (peer_members.hpp).
 // - Only the committed membership elects. During a reconfiguration its leader needs servers that cannot vote yet, so
@@ -37,8 +38,8 @@
 #include "zab/election/voter_availability.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
+#include "zab/evidence.hpp"
 #include "zab/membership.hpp"
-#include "zab/options.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -50,9 +51,8 @@ namespace zabd::zab {
 
 class Election {
 public:
-    /// `archived`: see peer_timelines.hpp.
-    Election(ServerId self, Membership membership, std::string config_text, BootstrapOptions forming = {},
-             std::vector<Branch> archived = {});
+    /// `autocreate`: see Options.
+    Election(ServerId self, Membership membership, std::string config_text, bool autocreate = true);
     Election(const Election&) = delete;
     Election& operator=(const Election&) = delete;
 
@@ -67,6 +67,11 @@ public:
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
         Millis yields_for{0};
         std::uint8_t remoteness = 0;
+        bool has_records = false;     // without `zxid`: we have data to lose nevertheless
+        std::optional<Zxid> copy{};   // without `zxid`: our data are a file copy, which ends here
+        bool awaits_archive = false;  // without `zxid`: we only follow a leader that the others have
+        std::string earlier_data{};   // these two: see Evidence
+        ArchiveEnds archived{};
     };
     /// Begins a new round.
     void begin(Instant now, const Begin& own, std::vector<Output>& out);
@@ -99,6 +104,8 @@ public:
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// For an elected leader that waits for voters: why they stay away. May be empty.
     [[nodiscard, gnu::cold]] std::string why_not_followed() const;
+    /// A leader that serves without us among its members, by its last notification.
+    [[nodiscard]] std::optional<ServerId> omitted_by() const;
     /// The notification that we currently send.
     [[nodiscard]] wire::Notification notification() const;
     [[nodiscard]] std::vector<ServerId> other_voters() const { return availability_.other_voters(); }
@@ -110,6 +117,7 @@ private:
         kNone,      // without a history: our vote does not count
         kSupports,  // without a history: our vote counts if it is for another server
         kNew,       // no voter has a history: our vote counts
+        kCopies,    // all voters have file copies: our vote counts
     };
 
     [[nodiscard]] bool looking() const { return state_ == wire::PeerState::kLooking; }
@@ -123,6 +131,8 @@ private:
     [[nodiscard]] bool yields() const { return stands_from_ && own_.zxid >= 0; }
     [[nodiscard]] bool counted() const;
     void update_eligibility(Instant now, std::vector<Output>& out);
+    [[nodiscard]] Vote own_vote() const;
+    [[nodiscard, gnu::cold]] std::string why_not_counted() const;
     void set_eligibility(Instant now, Eligibility eligibility, std::vector<Output>& out);
     void answer(const ElectionMessage& message, std::vector<Output>& out) const;
     [[nodiscard]] Vote first_choice() const;
@@ -158,8 +168,8 @@ private:
     std::optional<Instant> stands_from_;                   // while we yield
     Vote vote_;                                            // while looking: the one that we send; then the winner's
     Eligibility eligibility_ = Eligibility::kHistory;
-    BootstrapOptions forming_;
-    bool disk_is_new_ = false;
+    bool autocreate_;
+    Begin begun_;  // this round
     Epoch epoch_reported_ = 0;
     bool superseded_ = false;
 

@@ -25,6 +25,8 @@ bool differ_by_one_voter(const Membership& one, const Membership& other) {
 void PeerMembers::on(Instant now, const ElectionMessage& message, std::string_view config_text) {
     const auto& received = message.notification;
     lists_.erase(message.from);
+    empty_.erase(message.from);
+    if (received.zxid == -1 && received.epoch == 0) empty_.insert(message.from);
     if (!ours_.votes(message.from) || received.config == config_text) return;
     auto theirs = quorums_of(wire::readable_server_lines(received.config));
     if (!theirs || theirs->has_quorums_of(ours_)) return;
@@ -47,7 +49,13 @@ bool PeerMembers::elect(const std::set<ServerId>& voters, ServerId leader) const
         const bool unknown = !theirs.votes(self_) && !theirs.observers().contains(self_);
         if (unknown && ours_.votes(self_) && found->second.zabd) return false;
     }
-    return ours_.has_quorum(voters);
+    const auto elects_without_newcomer = [&](ServerId voter) {
+        const auto found = lists_.find(voter);
+        if (found == lists_.end() || !differ_by_one_voter(ours_, found->second.members)) return false;
+        const auto extra = only_in(ours_, found->second.members);
+        return !extra.empty() && empty_.contains(*extra.begin()) && found->second.members.has_quorum(voters);
+    };
+    return ours_.has_quorum(voters) || std::ranges::any_of(voters, elects_without_newcomer);
 }
 
 bool PeerMembers::omits_us(ServerId voter) const {

@@ -4,6 +4,7 @@
 // Rules     - If two lists differ by one voter, each majority of one overlaps each majority of the other. Then a quorum
 //             by the leader's own list elects it. We do not hear a voter that only the leader lists, so we assume
 //             its vote once the leader says that it leads. The leader may need us to establish its epoch.
+//           - A new voter gets its data only from a leader. So while it is empty, a quorum by the list without it elects.
 //           - A voter follows no leader that does not list it, if the lists differ by more. With that leader's history,
 //             it could help to form a second quorum.
 //           - A voter cannot follow a server that it does not list. While it looks for a leader, that server is
@@ -48,6 +49,7 @@ private:
     ServerId self_;
     const Membership& ours_;
     std::map<ServerId, List> lists_;  // only those with other quorums than ours
+    std::set<ServerId> empty_;
 };
 
 }  // namespace zabd::zab

@@ -5,6 +5,7 @@
 #include "zab/membership.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace zabd::zab {
 namespace {
@@ -13,7 +14,9 @@ constexpr Millis kForeignPause{600'000};  // between two log lines about the sam
 
 }  // namespace
 
-void PeerTimelines::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records) {
+void PeerTimelines::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records,
+                          ArchiveEnds archived) {
+    archived_ = std::move(archived);
     identity_ = identity;
     current_epoch_ = current_epoch;
     has_records_ = has_records;
@@ -23,7 +26,7 @@ void PeerTimelines::established(const HistoryIdentity& identity, Epoch epoch) {
     identity_ = identity;
     identity_.branch = epoch_branch(identity.branch.timelines, epoch);
     current_epoch_ = epoch;
-    archived_.clear();
+    archived_ = {};
 }
 
 HistoryMatch PeerTimelines::match_of(ServerId server) const {
@@ -43,7 +46,7 @@ const Branch* PeerTimelines::branch_of(ServerId server) const {
 /// A server without timelines does not say what it has.
 bool PeerTimelines::behind_archive(ServerId server) const {
     const auto* branch = branch_of(server);
-    return branch != nullptr && !why_behind_archive(*branch, archived_).empty();
+    return branch != nullptr && !archived_.why_behind(*branch).empty();
 }
 
 bool PeerTimelines::refuses(ServerId voter, ServerId candidate) const {
@@ -107,7 +110,7 @@ std::string PeerTimelines::why_blocked() const {
         return received.zxid > 0 && !only_supports && foreign(entry.first);
     });
     if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";
-    const auto why = why_behind_archive(identity_.branch, archived_);
+    const auto why = archived_.why_behind(identity_.branch);
     if (why.empty()) return {};
     return " This server " + why +
            ", so it waits for a leader that is up to date. If all members were rolled back, use zabd restore to get "

@@ -18,10 +18,10 @@
 #include "zab/election/bootstrap.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
+#include "zab/evidence.hpp"
 
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace zabd::zab {
@@ -29,11 +29,10 @@ namespace zabd::zab {
 class PeerTimelines {
 public:
     /// `heard` has the last message of each voter, and outlives this.
-    PeerTimelines(ServerId self, const Bootstrap& heard, std::vector<Branch> archived)
-        : self_(self), heard_(heard), archived_(std::move(archived)) {}
+    PeerTimelines(ServerId self, const Bootstrap& heard) : self_(self), heard_(heard) {}
 
     /// We begin a round with this history.
-    void begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records);
+    void begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records, ArchiveEnds archived);
     /// We serve in that epoch, so our history is of its ensemble.
     void established(const HistoryIdentity& identity, Epoch epoch);
 
@@ -60,7 +59,7 @@ private:
 
     ServerId self_;
     const Bootstrap& heard_;
-    std::vector<Branch> archived_;  // until we have served
+    ArchiveEnds archived_;
     HistoryIdentity identity_;
     Epoch current_epoch_ = 0;
     bool has_records_ = false;  // our history is not empty

@@ -20,10 +20,11 @@ constexpr Millis kCorrectionInterval{100};  // between two answers to servers th
 
 }  // namespace
 
-Voter::Voter(Replica& replica)
+Voter::Voter(Replica& replica, const Evidence& evidence)
     : replica_(replica),
+      evidence_(evidence),
       election_(replica.options().self, replica.options().membership, replica.options().config_text,
-                replica.options().bootstrap, replica.options().archived) {}
+                replica.options().autocreate) {}
 
 void Voter::tick(Instant now, Outputs& out) {
     if (looking()) election_.tick(now, out);
@@ -40,6 +41,7 @@ void Voter::notify(std::vector<ServerId> to, NotificationFlags flags, Outputs& o
 
 std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
     ZABD_ASSERT(!has_role());
+    if (looking() && !election_.winner() && evidence_revision_ != evidence_.revision()) leave_round();
     if (!looking() && now >= look_again_at_.value_or(now) && disk_ready()) begin_round(now, out);
     const auto winner = looking() ? election_.winner() : std::nullopt;
     if (!winner) return std::nullopt;
@@ -61,7 +63,9 @@ void Voter::begin_round(Instant now, Outputs& out) {
     abstains_ = false;
     const auto next_leader = std::exchange(next_leader_, {});
     std::optional<Zxid> zxid;
-    if (!no_history()) zxid = last;
+    const bool awaits_archive = evidence_.awaits_archive();
+    if (!replica_.proves_nothing() && !awaits_archive) zxid = last;
+    evidence_revision_ = evidence_.revision();
     election_.begin(now,
                     {.zxid = zxid,
                      .current_epoch = replica_.epoch_in_votes(),
@@ -72,7 +76,12 @@ void Voter::begin_round(Instant now, Outputs& out) {
                      .priority = replica_.options().priority,
                      .designated = next_leader.designated,
                      .yields_for = now < yields_until_ ? yield_time_ : Millis(0),
-                     .remoteness = replica_.remoteness(replica_.options().self)},
+                     .remoteness = replica_.remoteness(replica_.options().self),
+                     .has_records = replica_.identity().branch.last != Zxid{},
+                     .copy = replica_.holds_copy() && !awaits_archive ? std::optional(last) : std::nullopt,
+                     .awaits_archive = awaits_archive,
+                     .earlier_data = evidence_.earlier_data(),
+                     .archived = evidence_.ends()},
                     out);
 }
 
@@ -127,11 +136,6 @@ bool Voter::abstain_if_late(Instant now, Outputs& out) {
 void Voter::withdraw(Outputs& out) {
     leave_round();
     if (!std::exchange(abstains_, true)) election_.abstain(out);
-}
-
-bool Voter::no_history() const {
-    const auto& state = replica_.hard_state();
-    return (!state.has_history && !is_founder(state)) || replica_.snapshot_incomplete();
 }
 
 std::string Voter::why_no_leader(Instant now) const {

@@ -6,7 +6,7 @@
 // - A vote promises a history that survives a power cut, so we look only when no write to the disk is pending. If that
 //   takes long we abstain, and the others do not wait for us (hazard Z-48).
 // - We vote with the end of our log and our current epoch. If the disk may have lost transactions that we acknowledged,
-//   we report no history.
+//   we report no history. So we do while we wait for our archive, and new evidence begins a new round (evidence.hpp).
 // - The election uses the committed membership, which every notification carries. A server that learns of a newer one
 //   leaves its round, saves it, and starts a new round.
 #pragma once
@@ -17,6 +17,7 @@
 #include "zab/configuration.hpp"
 #include "zab/election/election.hpp"
 #include "zab/events.hpp"
+#include "zab/evidence.hpp"
 #include "zab/replica.hpp"
 
 #include <algorithm>
@@ -77,8 +78,8 @@ public:
         bool asks = false;
     };
 
-    /// `replica` outlives this.
-    explicit Voter(Replica& replica);
+    /// The arguments outlive this.
+    Voter(Replica& replica, const Evidence& evidence);
 
     /// Recovery is over, and there are other members.
     void start(Instant now) { look_again_at_ = now; }
@@ -118,9 +119,6 @@ public:
     [[nodiscard]] bool has_role() const { return phase_ == Phase::kInRole; }
     /// We take no part, and have said so.
     [[nodiscard]] bool abstains() const { return abstains_; }
-    /// Our disk may have lost transactions that we acknowledged, or holds a fuzzy snapshot without the records that
-    /// make it consistent.
-    [[nodiscard]] bool no_history() const;
     /// In complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
 
@@ -132,6 +130,8 @@ private:
     void leave_round();
 
     Replica& replica_;
+    const Evidence& evidence_;
+    std::size_t evidence_revision_ = 0;  // of this round
     Election election_;
     ElectionBackoff backoff_;
     Phase phase_ = Phase::kPausing;

@@ -59,8 +59,10 @@ bool VoterAvailability::unheard(Instant now, ServerId voter) const {
 }
 
 std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
-    const auto voters =
-        voters_that([&](ServerId voter) { return !unheard(now, voter) && heard_.with_data().contains(voter); });
+    const auto voters = voters_that([&](ServerId voter) {
+        return !unheard(now, voter) && heard_.with_data().contains(voter) &&
+               !has_copy(heard_.messages().at(voter).notification);
+    });
     return {voters.begin(), voters.end()};
 }
 
@@ -88,8 +90,10 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     const auto apart = voters_that(is_apart);
     const auto absent =
         voters_that([&](ServerId voter) { return unheard(now, voter) && !misconfigured(voter) && !is_apart(voter); });
+    const auto said = [&](ServerId voter) -> auto& { return heard_.messages().at(voter).notification; };
+    const auto copies = voters_that([&](ServerId voter) { return !unheard(now, voter) && has_copy(said(voter)); });
     const auto empty = voters_that(
-        [&](ServerId voter) { return !unheard(now, voter) && heard_.messages().at(voter).notification.zxid == -1; });
+        [&](ServerId voter) { return !unheard(now, voter) && said(voter).zxid == -1 && !has_copy(said(voter)); });
     const auto others = with_other_lines(config_text);
     std::string text;
     if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";
@@ -98,6 +102,7 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     if (!yielding_.empty())
         text += " elected, but could not lead: " + names_of({yielding_.begin(), yielding_.end()}) + ".";
     if (!empty.empty()) text += " without a history: " + names_of(empty) + ".";
+    if (!copies.empty()) text += " with a file copy, which may be old: " + names_of(copies) + ".";
     if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
     if (!apart.empty())
         text += " with data, but not voting with us: " + names_of(apart) +
@@ -112,17 +117,13 @@ std::string VoterAvailability::why_not_new(std::string_view config_text) const {
     std::vector<ServerId> servers;
     for (const auto& [server, lines] : heard_.with_data())
         if (!membership_.votes(server) || lines.empty() || !same_members(lines, config_text)) servers.push_back(server);
-    if (servers.empty()) return {};
-    return " It founds no new ensemble, because there are data at " + names_of(servers) +
-           ". It joins once they serve with the same server lines as this one.";
-}
-
-Note VoterAvailability::bootstrap_warning(Instant now) const {
-    const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter); });
-    return {"forming a new ensemble without " + names_of(absent) +
-                ": silent for 5 s, and assumed to be empty like the other voters. A server that has a history "
-                "after all will keep it and not join",
-            true};
+    if (!servers.empty())
+        return " It founds no new ensemble, because there are data at " + names_of(servers) +
+               ". It joins once they serve with the same server lines as this one.";
+    const auto& hinting = heard_.with_earlier_data();
+    if (hinting.empty() || heard_.history_exists()) return {};
+    return " It founds no new ensemble, because there is evidence of earlier data at " +
+           names_of({hinting.begin(), hinting.end()}) + ". Their status has the remedy.";
 }
 
 }  // namespace zabd::zab

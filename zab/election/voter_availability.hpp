@@ -10,7 +10,6 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "zab/election/bootstrap.hpp"
-#include "zab/events.hpp"
 #include "zab/membership.hpp"
 
 #include <functional>
@@ -49,8 +48,6 @@ public:
     [[nodiscard, gnu::cold]] std::string why_not_followed(std::string_view config_text) const;
     /// Which servers with data an empty server cannot join, as sentences that each begin with a space.
     [[nodiscard, gnu::cold]] std::string why_not_new(std::string_view config_text) const;
-    /// The warning that we bootstrap a new ensemble without the absent voters.
-    [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;
 
 private:
     [[nodiscard]] bool misconfigured(ServerId voter) const;

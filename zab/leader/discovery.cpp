@@ -3,12 +3,12 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "wire/jute.hpp"
-#include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/membership.hpp"
 #include "zab/options.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -22,11 +22,10 @@ Rejection against_learner(std::string why) { return {Rejection::Against::kLearne
 Rejection against_leader(std::string why) { return {Rejection::Against::kLeader, std::move(why)}; }
 
 /// The data-loss alarm for when all voters are present, but those with a history are not a quorum.
-std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>& with_history, Zxid last) {
-    std::string empty;
-    for (const auto voter : voters)
-        if (!with_history.contains(voter)) empty += " " + server_name(voter);
-    return "most voters have no data:" + empty + ". The ensemble resumes at zxid=" + hex(last) +
+std::string loss_note(const std::set<ServerId>& without_history, Zxid last) {
+    std::string names;
+    for (const auto voter : without_history) names += " " + server_name(voter);
+    return "most voters have no data:" + names + ". The ensemble resumes at zxid=" + hex(last) +
            ", the newest that is left. If they had acknowledged later writes, those are lost: compare this zxid with "
            "your archive";
 }
@@ -35,55 +34,69 @@ std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>
 
 std::optional<Rejection> Discovery::begin(Outputs& out) {
     ZABD_ASSERT(epoch_.phase() == LeaderPhase::kCollecting);
-    ZABD_ASSERT(infos_.all.empty());
+    ZABD_ASSERT(infos_.empty());
     const auto& state = replica_.hard_state();
     accepted_max_ = std::max({state.accepted_epoch, state.current_epoch, epoch_.history_initial().epoch(),
                               replica_.epoch_noted(), replica_.members().latest().version().epoch()});
-    infos_.add(replica_.options().self, true);
+    infos_[replica_.options().self] = own_proof();
     return choose_epoch(out);
+}
+
+Discovery::Proof Discovery::proof_of(const LearnerHandler& learner, bool history) {
+    const auto& info = learner.info();
+    return {.history = history, .copy = info.copied, .promised = info.copied_promise ? 0 : learner.accepted()};
+}
+
+std::set<ServerId> Discovery::those(const Voters& voters, bool with_history) {
+    std::set<ServerId> servers;
+    for (const auto& [server, proof] : voters)
+        if (proof.history == with_history) servers.insert(server);
+    return servers;
 }
 
 bool Discovery::enough(const Voters& voters) const {
     const auto membership = replica_.members().establishing();
-    return membership.has_quorum(voters.with_history) ||
-           (voters.all == membership.voters() && !quorum_lost_data(voters));
+    if (membership.has_quorum(those(voters, true))) return true;
+    if (!std::ranges::equal(voters | std::views::keys, membership.voters())) return false;
+    return replica_.holds_copy() ? std::ranges::all_of(voters | std::views::values, &Proof::copy)
+                                 : !quorum_lost_data(voters);
 }
 
-/// Empty voters are taken for new ones unless our last record is from a leader that had other voters. That lets them
-/// join after a recovery or an import, and when a single server grows into an ensemble.
+/// Nothing is lost if our state has not been an ensemble's yet: after a recovery or an import, and when a single
+/// server grows. Nor if such a first epoch was interrupted: each voter has promised it, and so has lost nothing since.
 bool Discovery::quorum_lost_data(const Voters& voters) const {
     const auto& state = replica_.hard_state();
-    const auto* writer = find_writer(state.timelines, epoch_.history_initial());
-    const auto recorded = recorded_members(state.members);
-    if (writer == nullptr || (writer->sole_voter && recorded.version.counter() == 0)) return false;
-    const auto membership = quorums_of(recorded);
-    auto empty = voters.all;
-    std::erase_if(empty, [&](ServerId voter) { return voters.with_history.contains(voter); });
-    return membership && membership->has_quorum(empty);
+    const auto initial = epoch_.history_initial();
+    if (state.timelines.empty() && (state.provisional || state.lineage.unused(initial))) return false;
+    const auto membership = quorums_of(recorded_members(state.members));
+    if (!membership || !membership->has_quorum(those(voters, false))) return false;
+    const auto resumes = [&](const Proof& proof) { return proof.history || proof.promised >= state.current_epoch; };
+    return initial.epoch() >= state.current_epoch || !std::ranges::all_of(voters | std::views::values, resumes);
 }
 
 std::string Discovery::why_blocked() const {
-    if (!quorum_lost_data(infos_)) return {};
-    return "a quorum of the voters has lost its data, and may have committed writes after this server's zxid=" +
+    if (replica_.holds_copy() || !quorum_lost_data(infos_)) return {};
+    return "a quorum of the voters has lost its data or runs on file copies, and may have committed writes after this "
+           "server's zxid=" +
            hex(epoch_.history_initial()) +
            ". Put their disks back. If those are gone for good, stop this server and run zabd recover on it.";
 }
 
 // --- admission -------------------------------------------------------------------------------------------------------
 
-std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, Epoch accepted, Outputs& out) {
-    ZABD_ASSERT(learner.phase() == LearnerHandler::Phase::kInfo);
+std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, Outputs& out) {
+    const auto accepted = learner.accepted();
     ZABD_ASSERT(accepted < kEpochMax);
-    if (auto rejection = examine(learner)) return rejection;
+    learner.admit();
     const auto& members = replica_.members();
-    // With reconfiguration enabled, any learner may become a member.
+    // With reconfiguration enabled, an invited learner is about to become a member.
     const bool member =
         learner.establishes() || members.joint().observers().contains(learner.server()) || !members.fixed();
     if (member && (!learner.info().zabd || learner.info().mixed)) note_zookeeper(now, out);
     if (epoch_.phase() == LeaderPhase::kCollecting) {
         if (member) accepted_max_ = std::max(accepted_max_, accepted);
         // A voter that lost its disk no longer knows what it promised.
-        if (learner.establishes()) infos_.add(learner.server(), !learner.no_history());
+        if (learner.establishes()) infos_[learner.server()] = proof_of(learner, !learner.no_history());
         return choose_epoch(out);
     }
     // If the learner accepted a later epoch, from a leader that did not succeed, it will never follow us in ours. The
@@ -103,7 +116,6 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
     return std::nullopt;
 }
 
-/// Whether the learner and we can be in one ensemble at all.
 std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const {
     const auto& info = learner.info();
     if (foreign({.ensemble = info.ensemble, .history = info.history}, replica_.identity())) {
@@ -140,9 +152,7 @@ void Discovery::tick(Instant now, Outputs& out) {
 
 void Discovery::forget(ServerId server) {
     ZABD_ASSERT(server != replica_.options().self);
-    if (epoch_.phase() != LeaderPhase::kCollecting) return;
-    infos_.all.erase(server);
-    infos_.with_history.erase(server);
+    if (epoch_.phase() == LeaderPhase::kCollecting) infos_.erase(server);
 }
 
 // --- the epoch -------------------------------------------------------------------------------------------------------
@@ -176,9 +186,9 @@ Epoch Discovery::first_recorded_epoch(Epoch chosen) const {
 
 void Discovery::on_storage_progress(Instant now, Outputs& out) {
     if (epoch_.phase() != LeaderPhase::kPromising || replica_.disk().saving()) return;
-    ZABD_ASSERT(promises_.all.empty());  // no learner has heard of the epoch
+    ZABD_ASSERT(promises_.empty());  // no learner has heard of the epoch
     epoch_.promise_saved(now);
-    promises_.add(replica_.options().self, true);
+    promises_[replica_.options().self] = own_proof();
     send_leader_infos(now, out);
     begin_sync(now, out);
 }
@@ -197,7 +207,7 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
     const auto current = in.get_int();
     if (learner.phase() != LearnerHandler::Phase::kPromised || in.failed())
         return against_learner("sent a malformed ACKEPOCH, or one without LEADERINFO");
-    learner.acknowledge_epoch(packet.zxid, current == -1 && !promises_.all.contains(learner.server()));
+    learner.acknowledge_epoch(packet.zxid, current == -1 && !promises_.contains(learner.server()));
     if (epoch_.phase() >= LeaderPhase::kSyncing) {
         learners_.begin_sync(now, learner, out);
         return std::nullopt;
@@ -213,20 +223,21 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
                         std::ranges::any_of(replica_.members().lists().all(), [&](const auto& list) {
                             return list.membership.may_lead(learner.server());
                         });
-    if (elects && has_history && std::tuple(theirs, packet.zxid) > std::tuple(ours, initial)) {
+    const bool has_data = has_history || learner.info().copied;
+    if (elects && has_data && std::tuple(theirs, packet.zxid) > std::tuple(ours, initial)) {
         if (initial == Zxid{} && packet.zxid != Zxid{})
             return against_leader(learner.name() + " has a history, and we have none");
         return against_learner("has a newer history (epoch " + std::to_string(theirs) + ", " + hex(packet.zxid) +
                                ") than ours (epoch " + std::to_string(ours) + ", " + hex(initial) + ")");
     }
     // A voter that lost its log does not count: the log may be restored, with transactions that no other server has.
-    if (has_history || current == 0) promises_.add(learner.server(), has_history);
+    if (has_data || current == 0) promises_[learner.server()] = proof_of(learner, has_history);
     begin_sync(now, out);
     return std::nullopt;
 }
 
 void Discovery::begin_sync(Instant now, Outputs& out) {
-    ZABD_ASSERT(promises_.with_history.contains(replica_.options().self));
+    ZABD_ASSERT(promises_.contains(replica_.options().self));
     if (!enough(promises_)) return;
     epoch_.begin_sync(now);
     replica_.members().propose_file();
@@ -234,8 +245,8 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     announce_first_version(out);
     const auto initial = epoch_.history_initial();
     const bool continues = initial != Zxid{} && !replica_.hard_state().lineage.unused(initial);
-    if (continues && !replica_.members().joint().has_quorum(promises_.with_history))
-        out.emplace_back(Alarm{loss_note(promises_.all, promises_.with_history, initial)});
+    if (continues && !replica_.holds_copy() && !replica_.members().joint().has_quorum(those(promises_, true)))
+        out.emplace_back(Alarm{loss_note(those(promises_, false), initial)});
     replica_.enter_epoch(epoch_.number(), {.last = initial, .recorded = epoch_.recorded()}, out);
     for (auto& [link, learner] : learners_)
         if (learner.phase() == LearnerHandler::Phase::kWaiting) learners_.begin_sync(now, learner, out);

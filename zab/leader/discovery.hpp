@@ -3,9 +3,10 @@
 // - We collect the accepted epochs of a quorum, take the next epoch and save it. Then a quorum must promise to follow
 //   in it, and its synchronisation begins. Later learners are synchronised as soon as they have promised.
 // - A promise counts only if it is the voter's first one for this epoch, and only for the leader that got it.
-// - A learner without a history may have lost an earlier promise, and transactions that it acknowledged. It counts only
-//   if all voters are present and none knows that it lost its log. If such learners are a quorum, they may have
-//   granted locks that we know nothing of, so only a recovery may continue our history.
+// - A voter that is empty or has a file copy may have lost an earlier promise, and transactions that it acknowledged.
+//   It counts only if all voters are present and none knows that it lost its log. If such voters are a quorum, they
+//   may have granted locks that we know nothing of. Then only a recovery may continue our history, unless all voters
+//   have copies, we too.
 // - The epoch begins with our history. So no voter counts whose history is newer, and no learner is admitted whose
 //   history is of another ensemble.
 //
@@ -22,6 +23,7 @@
 #include "zab/replica.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,9 +44,10 @@ public:
 
     /// Counts our own accepted epoch. A rejection here is always of the leader.
     [[nodiscard]] std::optional<Rejection> begin(Outputs& out);
-    /// The learner has just introduced itself, and has accepted that epoch.
-    [[nodiscard, gnu::cold]] std::optional<Rejection> admit(Instant now, LearnerHandler& learner, Epoch accepted,
-                                                            Outputs& out);
+    /// Whether the learner, which has just introduced itself, and we can be in one ensemble at all.
+    [[nodiscard, gnu::cold]] std::optional<Rejection> examine(const LearnerHandler& learner) const;
+    /// The learner has passed examine(), and may get our data.
+    [[nodiscard, gnu::cold]] std::optional<Rejection> admit(Instant now, LearnerHandler& learner, Outputs& out);
     [[nodiscard, gnu::cold]] std::optional<Rejection> handle_ack_epoch(Instant now, LearnerHandler& learner,
                                                                        const wire::QuorumPacket& packet, Outputs& out);
     /// The server's link has closed. A promise that it has given stays.
@@ -58,19 +61,20 @@ public:
     [[nodiscard, gnu::cold]] std::string why_blocked() const;
 
 private:
-    struct Voters {
-        std::set<ServerId> with_history;
-        std::set<ServerId> all;
-        void add(ServerId server, bool has_history) {
-            all.insert(server);
-            if (has_history) with_history.insert(server);
-        }
+    /// What a voter's disk shows.
+    struct Proof {
+        bool history = false;  // it has all that it has acknowledged
+        bool copy = false;
+        Epoch promised = 0;  // with this very disk, before it came to us
     };
+    using Voters = std::map<ServerId, Proof>;
 
+    [[nodiscard]] Proof own_proof() const { return {.history = !replica_.holds_copy(), .copy = replica_.holds_copy()}; }
+    [[nodiscard]] static Proof proof_of(const LearnerHandler& learner, bool history);
+    [[nodiscard]] static std::set<ServerId> those(const Voters& voters, bool with_history);
     [[nodiscard]] bool enough(const Voters& voters) const;
-    /// Those without a history are a quorum of the stored members.
+    /// Those without a history are a quorum of the stored members, which may have committed without us.
     [[nodiscard]] bool quorum_lost_data(const Voters& voters) const;
-    [[nodiscard, gnu::cold]] std::optional<Rejection> examine(const LearnerHandler& learner) const;
     void note_zookeeper(Instant now, Outputs& out);
     [[nodiscard, gnu::cold]] std::optional<Rejection> choose_epoch(Outputs& out);
     [[nodiscard]] Epoch first_recorded_epoch(Epoch chosen) const;

@@ -141,7 +141,8 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
         case PacketType::kRequest:
         case PacketType::kRevalidate:
         case PacketType::kLineChecked:
-            if (learner.up_to_date()) out.emplace_back(PacketForCore{learner.link(), learner.server(), packet});
+            if (learner.up_to_date() || packet.type == PacketType::kLineChecked)
+                out.emplace_back(PacketForCore{learner.link(), learner.server(), packet});
             return;
         default:
             return drop(now, learner,
@@ -162,8 +163,28 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
         return drop(now, learner, why, out);
     if (const auto* older = learners_.find(*server_id(info->server)))
         drop(now, *older, "has connected again: closing its older link", out);
-    learner.introduce(*info, packet.type == PacketType::kObserverInfo);
-    handle_rejection(now, discovery_.admit(now, learner, accepted, out), learner, out);
+    learner.introduce(*info, accepted, packet.type == PacketType::kObserverInfo);
+    if (auto rejection = discovery_.examine(learner)) return handle_rejection(now, std::move(rejection), learner, out);
+    if (is_welcome(learner.server())) return handle_rejection(now, discovery_.admit(now, learner, out), learner, out);
+    out.emplace_back(Note{learner.name() + " is not a member, so it gets no data until a change of members names it"});
+}
+
+void Leader::on(Instant now, const Invite& invite, Outputs& out) {
+    invited_.insert(invite.servers.begin(), invite.servers.end());
+    review_learners(now, out);
+}
+
+void Leader::review_learners(Instant now, Outputs& out) {
+    std::vector<LearnerHandler*> admitted;
+    for (auto& [link, learner] : learners_) {
+        if (learner.phase() >= LearnerHandler::Phase::kInfo) {
+            learner.set_dismissed(now, !is_welcome(learner.server()), out);
+        } else if (learner.phase() == LearnerHandler::Phase::kUnlisted && is_welcome(learner.server())) {
+            admitted.push_back(&learner);
+        }
+    }
+    for (auto* learner : admitted)
+        if (!failure_) handle_rejection(now, discovery_.admit(now, *learner, out), *learner, out);
 }
 
 void Leader::on(Instant now, const SnapshotOpened& opened, Outputs& out) {
@@ -260,7 +281,12 @@ void Leader::on_storage_progress(Instant now, Outputs& out) {
 }
 
 void Leader::commit(Instant now, Outputs& out) {
+    const auto members_before = replica_.members().revision();
     broadcast_.commit(now, out);
+    if (replica_.members().revision() != members_before) {
+        invited_.clear();
+        review_learners(now, out);
+    }
     if (auto why = transfer_.finish()) fail(std::move(*why));
 }
 
@@ -282,6 +308,7 @@ void Leader::on(Instant now, const StepDown&) {
 void Leader::tick(Instant now, Outputs& out) {
     if (epoch_.standalone()) return;
     learners_.check_quorum(now);
+    review_learners(now, out);
     learners_.keep_alive(now, out);
     discovery_.tick(now, out);
     check_learners(now, out);

@@ -4,6 +4,8 @@
 // - Each part uses only the parts named before it. LeaderEpoch has the phase. Learners has a LearnerHandler for each
 //   link. Discovery gets the epoch and admits learners. Broadcast proposes and commits. Confirmations answers Confirm.
 //   LeadershipTransfer ends the epoch gracefully.
+// - A server that is neither a member nor invited gets no data. It waits on its link, because a change of members may
+//   name it at any moment. A removed member gets the transaction that removes it, and is then dropped.
 // - Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is committed
 //   and we begin to serve.
 // - failure() is set if a voter's link closes and we hear no quorum without it; a silent learner's link is closed after
@@ -26,6 +28,7 @@
 #include "zab/replica.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 
 namespace zabd::zab {
@@ -51,6 +54,7 @@ public:
     void on(Instant now, const Submit& submit, Outputs& out);
     void on(const Confirm& confirm, Outputs& out) { confirmations_.request(confirm.asker, out); }
     void on(Instant now, const StepDown& step_down);
+    void on(Instant now, const Invite& invite, Outputs& out);
     void on(const Revoke& revoke);
     void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.
@@ -79,6 +83,11 @@ private:
     void send_early_up_to_dates(Instant now, Outputs& out);
     void commit(Instant now, Outputs& out);
 
+    [[nodiscard]] bool is_welcome(ServerId server) const {
+        return replica_.members().names(server) || invited_.contains(server);
+    }
+    /// Admits the learners that are welcome by now, and dismisses the others.
+    void review_learners(Instant now, Outputs& out);
     void check_learners(Instant now, Outputs& out);
     void process_heartbeats(Instant now, LearnerHandler& learner, Outputs& out);
     void check_lag();
@@ -96,6 +105,7 @@ private:
     Broadcast broadcast_;
     Confirmations confirmations_;
     LeadershipTransfer transfer_;
+    std::set<ServerId> invited_;  // until the members change
     std::optional<std::string> failure_;
 };
 

@@ -14,6 +14,9 @@ using wire::PacketType;
 
 namespace {
 
+/// For a removed member to apply its removal, and to answer the client that has asked for it. zabd leaves sooner.
+constexpr Millis kFarewell{1000};
+
 std::string sync_note(const SyncPlan& plan, const std::string& name, Zxid last, Zxid log_begin) {
     if (last == kZxidUnknown) return name + " has no history that it can keep: sending SNAP";
     const auto at = name + " is at " + hex(last);
@@ -38,15 +41,27 @@ LearnerHandler::LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Insta
 
 // --- discovery -------------------------------------------------------------------------------------------------------
 
-void LearnerHandler::introduce(const wire::LearnerInfo& info, bool observes) {
+void LearnerHandler::introduce(const wire::LearnerInfo& info, Epoch accepted, bool observes) {
     ZABD_ASSERT(phase_ == Phase::kNew);
     ZABD_ASSERT(server_id(info.server));
     ZABD_ASSERT(server_id(info.server) != replica_.options().self);
-    phase_ = Phase::kInfo;
+    phase_ = Phase::kUnlisted;
     info_ = info;
+    accepted_ = accepted;
     feed_.introduce(info, observes);
     liveness_.introduce(info);
     update_members();
+}
+
+void LearnerHandler::admit() {
+    ZABD_ASSERT(phase_ == Phase::kUnlisted);
+    phase_ = Phase::kInfo;
+}
+
+void LearnerHandler::set_dismissed(Instant now, bool dismissed, Outputs& out) {
+    if (dismissed == dismissed_at_.has_value()) return;
+    dismissed_at_ = dismissed ? std::optional(now) : std::nullopt;
+    send_records(now, out);
 }
 
 void LearnerHandler::update_members() {
@@ -64,6 +79,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     ours.withholds_secret = info_.zabd && exposed_;
     if (info_.zabd && !exposed_) ours.secret = state.secret;
     ours.lineage = state.lineage;
+    ours.former_timeout = state.former_timeout;
     if (info_.keeps_timelines) ours.timelines = replica_.leaders_timelines();
     ours.mixed = state.mixed();
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
@@ -85,8 +101,8 @@ void LearnerHandler::send_key(Outputs& out) const {
 void LearnerHandler::acknowledge_epoch(Zxid last, bool promised_before) {
     ZABD_ASSERT(phase_ == Phase::kPromised);
     phase_ = Phase::kWaiting;
-    // A learner without a history gets a snapshot, shorter than the whole log, or a DIFF if we have no records.
-    last_ = no_history() && replica_.history().last() != Zxid{} ? kZxidUnknown : last;
+    // An empty learner gets a snapshot, shorter than the whole log, or a DIFF if we have no records.
+    last_ = no_history() && !info_.copied && replica_.history().last() != Zxid{} ? kZxidUnknown : last;
     promised_before_ = promised_before;
 }
 
@@ -135,6 +151,7 @@ void LearnerHandler::on(Instant now, const SnapshotStreamed&, Outputs& out) {
 }
 
 void LearnerHandler::send_records(Instant now, Outputs& out) {
+    if (dismissed_at_) return;
     const auto sent_before = feed_.cursor();
     const bool caught_up = feed_.send_records(out);
     if (timed_ == Zxid{} && feed_.cursor() != sent_before && up_to_date() && !feed_.observes()) {
@@ -256,6 +273,7 @@ LearnerStatus LearnerHandler::status() const {
             .lag = lag_.current(),
             .link = link(),
             .checks_lines = info_.checks_lines,
+            .can_be_asked = up_to_date() ? info_.checks_lines : info_.checks_lines_early && phase_ < Phase::kOpening,
             .votes = votes_,
             .disk_full = liveness().disk_full(),
             .ack_ms = ack_ms_,
@@ -263,6 +281,7 @@ LearnerStatus LearnerHandler::status() const {
 }
 
 std::string LearnerHandler::why_lost(Instant now) const {
+    if (dismissed_at_ && (!up_to_date() || now - *dismissed_at_ >= kFarewell)) return "is not a member any more";
     const auto& options = replica_.options();
     const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };

@@ -32,7 +32,8 @@ class LearnerHandler {
 public:
     enum class Phase : std::uint8_t {
         kNew,
-        kInfo,        // sent us FOLLOWERINFO or OBSERVERINFO
+        kUnlisted,    // sent us FOLLOWERINFO or OBSERVERINFO
+        kInfo,        // may get our data
         kPromised,    // was sent LEADERINFO
         kWaiting,     // sent us ACKEPOCH; a quorum has not yet
         kOpening,     // a snapshot for it is being opened
@@ -48,7 +49,8 @@ public:
 
     // From one phase to the next. `confirmed_at`: when a quorum last confirmed us.
     /// `info` names a server other than ourselves.
-    void introduce(const wire::LearnerInfo& info, bool observes);
+    void introduce(const wire::LearnerInfo& info, Epoch accepted, bool observes);
+    void admit();
     void send_leader_info(Instant now, Instant confirmed_at, Outputs& out);
     /// The learner's ACKEPOCH says that its log ends at `last`. See promised_before().
     void acknowledge_epoch(Zxid last, bool promised_before);
@@ -79,6 +81,8 @@ public:
     void measure_ack(Instant now);
     void ping(Outputs& out);
 
+    /// A learner that is dismissed gets no more records, and is lost when it has had the time to apply the last ones.
+    void set_dismissed(Instant now, bool dismissed, Outputs& out);
     void on(Instant now, const LinkDrained& drained, Outputs& out);
     /// Call it when the membership may have changed.
     void update_members();
@@ -95,9 +99,11 @@ public:
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
     /// From the learner's own reports, and from kUpToDate on also from its ACKs.
     [[nodiscard]] const Lag& lag() const { return lag_; }
-    /// Valid from kInfo on.
+    /// Valid from kUnlisted on.
     [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }
     [[nodiscard]] const wire::LearnerInfo& info() const { return info_; }
+    /// The epoch that it had accepted when it connected.
+    [[nodiscard]] Epoch accepted() const { return accepted_; }
     /// "server=2", for messages.
     [[nodiscard]] std::string name() const;
     /// See LinkOpened.
@@ -132,6 +138,8 @@ private:
     bool exposed_;
     Phase phase_ = Phase::kNew;
     wire::LearnerInfo info_;
+    Epoch accepted_ = 0;
+    std::optional<Instant> dismissed_at_;
     bool votes_ = false;
     bool promised_before_ = false;
     bool up_to_date_sent_ = false;

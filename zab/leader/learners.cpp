@@ -146,7 +146,7 @@ void Learners::end_mixed_if_all_are_zabd(Outputs& out) {
     ZABD_ASSERT(epoch_.established());
     std::set<ServerId> seen{self()};
     for (const auto& [link, learner] : by_link_) {
-        if (!learner.info().zabd && learner.phase() != LearnerPhase::kNew && !replica_.members().fixed()) return;
+        if (!learner.info().zabd && learner.phase() >= LearnerPhase::kInfo && !replica_.members().fixed()) return;
         if (learner.info().zabd && learner.up_to_date()) seen.insert(learner.server());
     }
     const auto is_seen = [&](ServerId member) { return seen.contains(member); };
@@ -208,7 +208,7 @@ std::size_t Learners::synced(bool observers) const {
 std::vector<LearnerStatus> Learners::statuses() const {
     std::vector<LearnerStatus> all;
     for (const auto& [link, learner] : by_link_)
-        if (learner.phase() != LearnerPhase::kNew) all.push_back(learner.status());
+        if (learner.phase() >= LearnerPhase::kInfo) all.push_back(learner.status());
     return all;
 }
 
@@ -245,7 +245,8 @@ std::string Learners::why_cannot_rotate_key() const {
 
 std::optional<ServerId> Learners::learner_with_fixed_members() const {
     for (const auto& [link, learner] : by_link_)
-        if (learner.info().zabd && !learner.info().reconfigures) return learner.server();
+        if (learner.phase() >= LearnerPhase::kInfo && learner.info().zabd && !learner.info().reconfigures)
+            return learner.server();
     return std::nullopt;
 }
 

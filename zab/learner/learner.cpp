@@ -86,7 +86,8 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         case PacketType::kRevalidate:
         case PacketType::kSync:
         case PacketType::kCheckLine:
-            if (receiver_.up_to_date()) out.emplace_back(PacketForCore{link_.id(), leader(), packet});
+            if (receiver_.up_to_date() || packet.type == PacketType::kCheckLine)
+                out.emplace_back(PacketForCore{link_.id(), leader(), packet});
             return;
         default:
             return link_.fail_by_leader("sent a packet of type " +

@@ -41,7 +41,10 @@ void Promise::send_info(bool observes, Outputs& out) {
         .keeps_former_lists = true,
         .leader = link_.leader(),
         .early_up_to_date = early_up_to_date_,
-        .has_keeper_operations = true};
+        .has_keeper_operations = true,
+        .copied = replica_.holds_copy(),
+        .copied_promise = replica_.hard_state().provenance == Provenance::kCopy,
+        .checks_lines_early = replica_.options().reconfigurable()};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
@@ -74,6 +77,7 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     replica_.follow_timelines(info->timelines);
     secret_ = info->secret;
     lineage_ = info->lineage;
+    former_timeout_ = info->former_timeout;
     recorded_ = info->recorded;
     replica_.set_mixed(!zabd_ || info->mixed, out);
     const auto& state = replica_.hard_state();
@@ -109,6 +113,7 @@ void Promise::send_ack_epoch(Outputs& out) {
 /// - A leader from a later epoch gets 0, which also gives a snapshot. Its history is newer, whatever our zxid is.
 Zxid Promise::zxid_to_report() const {
     const auto last = replica_.history().last();
+    if (zabd_ && replica_.holds_copy()) return last;  // FOLLOWERINFO has said that it does not count
     if (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) return kZxidUnknown;
     if (zabd_ || !replica_.hard_state().provisional) return last;
     if (!counts_) return kZxidUnknown;
@@ -117,7 +122,7 @@ Zxid Promise::zxid_to_report() const {
 
 void Promise::enter_epoch(Zxid last, bool from_exact_snapshot, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kGiven);
-    replica_.enter_epoch(epoch_, {last, recorded_, secret_, lineage_, from_exact_snapshot}, out);
+    replica_.enter_epoch(epoch_, {last, recorded_, secret_, lineage_, former_timeout_, from_exact_snapshot}, out);
 }
 
 }  // namespace zabd::zab

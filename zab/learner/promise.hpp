@@ -80,10 +80,11 @@ private:
     bool early_up_to_date_ = false;
     Phase phase_ = Phase::kDialling;
     Epoch epoch_ = 0;
-    bool counts_ = false;                  // it is our first promise for that epoch
-    wire::RecordedEpochs recorded_;        // as the leader says
-    std::optional<ClusterSecret> secret_;  // the leader's key of session passwords
-    Lineage lineage_;                      // the leader's
+    bool counts_ = false;                     // it is our first promise for that epoch
+    wire::RecordedEpochs recorded_;           // as the leader says
+    std::optional<ClusterSecret> secret_;     // the leader's key of session passwords
+    Lineage lineage_;                         // the leader's
+    std::chrono::seconds former_timeout_{0};  // likewise
 };
 
 }  // namespace zabd::zab

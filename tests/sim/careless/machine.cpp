@@ -20,10 +20,9 @@ HardState Machine::stored() const {
     return state;
 }
 
-bool Machine::holds_copy() const { return copied_in_ == stored().current_epoch; }
-
 bool Machine::runs_with(const wire::EnsembleLines& lines) const {
-    return server_->up() && file_ == lines && (!server_->member() || server_->options().zab.config_text == config_text_of(lines));
+    return server_->up() && file_ == lines &&
+           (!server_->member() || server_->options().zab.config_text == config_text_of(lines));
 }
 
 void Machine::edit(const wire::EnsembleLines& lines) {
@@ -40,13 +39,13 @@ bool Machine::conflicts_with_stored_members(const zab::Options& options) const {
     });
 }
 
-void Machine::start(zab::BootstrapOptions bootstrap) {
+void Machine::start(bool autocreate) {
     if (server_->up()) return;
     auto options = server_->options();
     options.zab.membership = zab::Membership(file_.voters(), file_.observers());
     options.zab.config_text = server_->member() ? config_text_of(file_) : "";
-    bootstrap.set_aside = has_data_aside_;
-    options.zab.bootstrap = bootstrap;
+    options.zab.autocreate = autocreate;
+    options.zab.evidence.set_aside = has_data_aside_ ? "zabd.old" : "";
     refused_ = conflicts_with_stored_members(options.zab);
     stage_.trace.event("operator: starts server {}{}", number(id()), refused_ ? ", which refuses" : "");
     if (refused_) return;
@@ -83,7 +82,7 @@ void Machine::put_copy(const Store::Image& copy) {
     stage_.trace.event("operator: puts a file copy on server {}", number(id()));
     stage_.faults.add(Fault::kOldImage);
     server_->store().become(copy);
-    copied_in_ = stored().current_epoch;
+    if (!stage_.planted.is(Bug::kCopyUnrecognised)) server_->store().mark_as_copy();
     server_->disk_was_lost(false);
 }
 

@@ -30,12 +30,12 @@ public:
     [[nodiscard]] std::string refusal() const;
     /// The hard state on its disk.
     [[nodiscard]] HardState stored() const;
-    [[nodiscard]] bool holds_copy() const;
+    [[nodiscard]] bool holds_copy() const { return stored().provenance != Provenance::kOwn; }
     [[nodiscard]] bool runs_with(const wire::EnsembleLines& lines) const;
 
     /// Does nothing if the lines omit this machine.
     void edit(const wire::EnsembleLines& lines);
-    void start(zab::BootstrapOptions bootstrap);
+    void start(bool autocreate);
     void stop();
 
     // These need a stopped server.
@@ -58,7 +58,6 @@ private:
     wire::EnsembleLines file_;
     bool refused_ = false;  // its last start
     bool has_data_aside_ = false;
-    std::optional<Epoch> copied_in_;
 };
 
 }  // namespace zabd::sim::careless

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace zabd::sim::careless {
@@ -36,6 +37,7 @@ World::World(std::uint64_t seed, Planted planted, bool trace) : stage_(seed, pla
     options.core.zab.reconfig_enabled = random.per_mille(300);
     options.core.sessions.timeout_max = Contenders::kSessionTimeout;
     options.store.member = voters > 1 || options.core.zab.reconfig_enabled;
+    if (has_archive_) options.archive_time_max = seconds(3);
     options.store.checkpoint.age = Millis(2000);
     options.sync_max = milliseconds(random.coin() ? 2 : 50);
     for (std::size_t n = 1; n <= voters + observers; ++n) {
@@ -58,6 +60,10 @@ Machine& World::add_machine(std::size_t id, ServerOptions options) {
         if (copies_.empty()) violated("I-STOP", machine.server().reason().where);
         start(machine);
     };
+    if (!stage_.planted.is(Bug::kArchiveIgnored))
+        machine.server().read_archive = [this](const HardState& state, Zxid last) {
+            return archive_.read(state, last, first_site_.size() == 1);
+        };
     machine.empty();
     return machine;
 }
@@ -247,6 +253,7 @@ void World::settle() {
     if (!run_until(minutes(1), [&] { return contenders_.last_token() > token; }))
         violated("I-LIVE", "all members serve, but nobody gets the lock");
     if (leaders().size() > 1) violated("I-SPLIT", "two leaders serve");
+    for (auto* machine : members_) archive_.add(machine->server());
     contenders_.excuse_losses(!mishandles_disks_);
 }
 
@@ -259,8 +266,7 @@ void World::follow_remedy() {
         {"move zabd/ out", &World::empty_other_histories},
         {"make it a voter", &World::give_survivor_a_vote},
         {"zabd recover", &World::recover_best_survivor},
-        {"zabd restore", &World::restore_backup},
-        {"the file initialize", &World::initialize}};
+        {"zabd restore", &World::restore_backup}};
     std::string said;
     for (int look = 0; look < 3; ++look) {  // a refusal may alternate with attempts to elect
         for (const auto* machine : members_)
@@ -272,6 +278,19 @@ void World::follow_remedy() {
     for (const auto& [words, remedy] : kRemedies)
         if (said.contains(words) && (this->*remedy)()) return;
     violated("I-LIVE", "no refusal names a remedy:" + said);
+}
+
+/// Servers that have the data to go on by themselves must not ask for that.
+void World::give_up_writes() {
+    contenders_.excuse_losses(true);
+    if (!mishandles_disks_) return;
+    std::set<ServerId> intact;
+    for (const auto* machine : members_)
+        if (machine->stored().has_history && !machine->holds_copy()) intact.insert(machine->id());
+    const auto has_copied_history = [](const Machine* one) { return one->holds_copy() && one->stored().has_history; };
+    if (zab::Membership(lines_.voters()).has_quorum(intact) ||
+        (!has_archive_ && std::ranges::all_of(members_, has_copied_history)))
+        violated("I-LIVE", "the members ask for a recovery that they do not need");
 }
 
 bool World::start_members() {
@@ -334,13 +353,13 @@ bool World::give_survivor_a_vote() {
 bool World::recover_best_survivor() {
     auto& survivor = best_member();
     if (!survivor.stored().has_history) return false;
-    contenders_.excuse_losses(true);
+    give_up_writes();
     for (const auto& step : recovery(members_, survivor, lines_)) step();
     return true;
 }
 
 bool World::restore_backup() {
-    contenders_.excuse_losses(true);
+    give_up_writes();
     auto from = backup_.value();
     for (auto* machine : members_) {
         machine->stop();
@@ -351,19 +370,9 @@ bool World::restore_backup() {
     return start_members();
 }
 
-bool World::initialize() {
-    for (auto* machine : members_) machine->stop();
-    const bool usual = std::exchange(autocreate_, true);
-    correct_lines();
-    autocreate_ = usual;
-    return true;
-}
-
 // --- running ---------------------------------------------------------------------------------------------------------
 
-void World::start(Machine& machine) {
-    machine.start({.allowed = autocreate_, .archived = has_archive_ ? contenders_.last_token() : Zxid{}});
-}
+void World::start(Machine& machine) { machine.start(autocreate_); }
 
 void World::restart(Machine& machine) {
     machine.stop();
@@ -402,8 +411,10 @@ void World::run_for(Duration time) {
 bool World::run_until(Duration time, const std::function<bool()>& done) {
     for (const auto end = virtual_time() + time; !done();) {
         if (virtual_time() == end) return false;
-        for (auto& machine : machines_)
+        for (auto& machine : machines_) {
             if (stage_.random.coin()) contenders_.act(machine.server());
+            if (stage_.random.per_mille(100)) archive_.add(machine.server());
+        }
         stage_.run_to(std::min(end, virtual_time() + kBetweenRequests));
     }
     return true;

@@ -17,6 +17,7 @@
 // Errors    run() throws Violation. A failed assertion in production code stops the process.
 #pragma once
 
+#include "tests/sim/careless/archive.hpp"
 #include "tests/sim/careless/contenders.hpp"
 #include "tests/sim/careless/machine.hpp"
 
@@ -69,6 +70,7 @@ private:
     /// Follows remedies until the members serve.
     void settle();
     void follow_remedy();
+    void give_up_writes();
     /// Each is false if there was nothing to do.
     bool start_members();
     bool correct_lines();
@@ -77,7 +79,6 @@ private:
     bool give_survivor_a_vote();
     bool recover_best_survivor();
     bool restore_backup();
-    bool initialize();
     [[nodiscard]] Machine& best_member() const;
 
     Machine& add_machine(std::size_t id, ServerOptions options);
@@ -103,6 +104,7 @@ private:
     wire::EnsembleLines lines_;  // that they shall have
     bool mishandles_disks_ = stage_.random.coin();
     bool has_archive_ = !mishandles_disks_ || stage_.random.per_mille(600);
+    Archive archive_;
     Machines replacements_;  // of the first site
     Machine* unlisted_ = nullptr;
     std::vector<std::map<ServerId, Store::Image>> copies_;  // of all members, at one moment each

@@ -44,7 +44,7 @@ void MembersChecker::on_recovery(const Recovery& recovery, const Model&) {
 
 void MembersChecker::on_quiet(const Model&) {
     for (const auto& [server, version] : known_)
-        if (version != versions_.rbegin()->first)
+        if (version != versions_.rbegin()->first && versions_.rbegin()->second.lines.servers.contains(server))
             violated("I-MEMBERS",
                      fmt::format("server {} ends with the old version {:#x}", number(server), version.value));
 }

@@ -100,8 +100,9 @@ void World::form() {
         return std::ranges::all_of(members_, [](const Member& member) { return serves(*member.server); });
     };
     for (auto& member : members_) start(member);
-    if (!run_until(kLeaderWaitMax, all_serve)) violated("I-LIVE", "the ensemble does not form");
     auto& first = *members_.front().server;
+    if (!run_until(kLeaderWaitMax, [&] { return grown_ ? serves(first) : all_serve(); }))
+        violated("I-LIVE", "the ensemble does not form");
     write(first);
     run_for(seconds(1));
     take_snapshots();
@@ -112,7 +113,7 @@ void World::form() {
     wire::ReconfigRequest request;
     request.new_members = text;
     ask(first, wire::OpCode::kReconfig, wire::encoded(request));
-    if (!run_until(kLeaderWaitMax, [&] { return leader() != nullptr; }))
+    if (!run_until(kLeaderWaitMax, [&] { return all_serve() && leader() != nullptr; }))
         violated("I-LIVE", "the ensemble does not grow");
     for (auto& member : std::span(members_).subspan(1))
         member.usual.zab.config_text = first.core().inspect().members().committed().text;
@@ -211,9 +212,8 @@ void World::start(Member& member, Setup setup) {
         options.zab.standalone_enabled = setup == Setup::kStandalone;
         options.zab.config_text = setup == Setup::kStandalone ? "" : config_text_of(lines_of({server.id()}));
     }
-    // For a standalone server, the shell compares with the archive.
-    auto archive = archive_ && setup != Setup::kStandalone ? *archive_ : Archive{};
-    if (!stage_.planted.is(Bug::kArchiveIgnored)) options.zab.archived = std::move(archive.ends);
+    auto archive = archive_.value_or(Archive{});
+    if (!stage_.planted.is(Bug::kArchiveIgnored)) options.zab.evidence.archived = std::move(archive.ends);
     server.set_options(options);
     if (server.start() != Start::kServing) violated("I-STOP", "a server does not start: " + server.reason().where);
     if (member.disk_replaced) server.allow_distrust();  // also after a quarantine: it may join an older branch
@@ -307,7 +307,7 @@ bool World::has_untouched_majority() const {
     }));
     return std::ranges::all_of(untouched, [&](const Server* server) {
         return zab::includes(newest, branch_of(*server)) &&
-               zab::why_behind_archive(newest, server->options().zab.archived).empty();
+               zab::why_behind_archive(newest, server->options().zab.evidence.archived).empty();
     });
 }
 

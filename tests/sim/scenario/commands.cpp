@@ -14,7 +14,7 @@ namespace zabd::sim::scenario {
 const std::string_view kGrammar =
     R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short|large log] [counter max N] [applies late]
              [linearizable] [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
-  start|crash N... or all; power cut N... or all; wipe N; take image N; put image back N
+  start|crash N... or all; power cut N... or all; wipe N; initialize N...; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
   link A B TIME [N kB/s]        their round trip, and the bandwidth each way
   step down N
@@ -159,6 +159,10 @@ void power(Scene& scene, Words& words) {
 }
 
 void wipe(Scene& scene, Words& words) { scene.lose_disk(server_in(scene, words)); }
+
+void initialize(Scene& scene, Words& words) {
+    while (!words.peek().empty()) server_in(scene, words).store().initialize();
+}
 
 void take(Scene& scene, Words& words) {
     words.expect("image");
@@ -354,12 +358,30 @@ void let_client(Scene& scene, const std::string& name, Words& words) {
     for (const auto& text : client->unanswered()) scene.tell(fmt::format("{}: {} -> no answer yet", name, text));
 }
 
-constexpr std::array<std::pair<std::string_view, Command>, 22> kCommands{{
-    {"ensemble", ensemble}, {"start", start}, {"crash", crash},   {"power", power},     {"wipe", wipe},
-    {"take", take},         {"put", put},     {"cut", cut},       {"isolate", isolate}, {"break", break_links},
-    {"step", step},         {"heal", heal},   {"disk", disk},     {"hold", hold},       {"release", release},
-    {"forget", forget},     {"run", run},     {"client", client}, {"show", show},       {"stop", stop},
-    {"stumble", stumble},   {"link", link},
+constexpr std::array<std::pair<std::string_view, Command>, 23> kCommands{{
+    {"ensemble", ensemble},
+    {"start", start},
+    {"crash", crash},
+    {"power", power},
+    {"wipe", wipe},
+    {"take", take},
+    {"put", put},
+    {"cut", cut},
+    {"isolate", isolate},
+    {"break", break_links},
+    {"step", step},
+    {"heal", heal},
+    {"disk", disk},
+    {"hold", hold},
+    {"release", release},
+    {"forget", forget},
+    {"run", run},
+    {"client", client},
+    {"show", show},
+    {"stop", stop},
+    {"stumble", stumble},
+    {"link", link},
+    {"initialize", initialize},
 }};
 
 }  // namespace

@@ -63,6 +63,20 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
     CHECK_FALSE(decode_slot(std::string(kHardStateSlotBytes, '\0')));
 }
 
+TEST_CASE("provenance and former timeout are stored where earlier releases do not read", "[storage][hard_state]") {
+    HardStateSlot slot{.write = 9, .state = state_of(5)};
+    for (int id = 1; id <= static_cast<int>(kKeeperSupportMax); ++id)
+        slot.state.keeper_support[static_cast<ServerId>(id)] = true;
+    const auto before = encode_slot(slot);
+    slot.state.provenance = GENERATE(Provenance::kCopy, Provenance::kCopyPromised);
+    slot.state.former_timeout = GENERATE(0s, kFormerTimeoutMax);
+    auto bytes = encode_slot(slot);
+    CHECK(bytes.starts_with(before.substr(0, 4080)));
+    CHECK(decode_slot(bytes).value().state == slot.state);
+    bytes[4080] &= 0x3f;
+    CHECK_FALSE(decode_slot(bytes));
+}
+
 TEST_CASE("a fence is stored where earlier releases do not read", "[storage][hard_state]") {
     HardStateSlot slot{.write = 9, .state = state_of(5)};
     const auto before = encode_slot(slot).substr(0, 144 + 26 * kTimelinesMax);

@@ -16,8 +16,7 @@ namespace fs = std::filesystem;
 namespace {
 
 StorageOptions options_for(const fs::path& root, const fs::path& log_root = {}) {
-    return {
-        .data_root = root, .log_root = log_root.empty() ? root : log_root, .log = {.retain_bytes = 0}, .member = true};
+    return {.data_root = root, .log_root = log_root.empty() ? root : log_root, .log = {.retain_bytes = 0}};
 }
 
 /// What a member's start does about damage.
@@ -101,9 +100,8 @@ TEST_CASE("Z-15 S-07 S-08: a member whose disk is corrupt starts empty, and says
 
 TEST_CASE("S-13: a standalone server refuses to start on corruption, and changes nothing", "[storage][recovery]") {
     const TemporaryDirectory directory;
-    auto options = options_for(directory.path());
+    const auto options = options_for(directory.path());
     make_server(options, 9, 5);
-    options.member = false;
     flip_bit(directory.path() / "zabd/log/0000000000000001.log", 4300);
     const StoredServer server(options);
     CHECK(server.error.code == ErrorKind::kCorrupt);
@@ -231,6 +229,7 @@ TEST_CASE("killed at any call of the disk, a rewrite leaves all of the history o
     auto metadata = read_metadata(real_file_system(), Layout(top.path() / "made")).value().value();
     metadata.hard_state.timelines = {{.id = TimelineId{7}}};
     fs::remove_all(top.path() / "made/zabd/log");
+    REQUIRE(forget_origin(Layout(top.path() / "made")));  // as a repair does
     int exit_code = DiskCalls::kKilled;
     for (std::uint64_t call = 1; exit_code == DiskCalls::kKilled; ++call) {
         CAPTURE(call);

@@ -159,12 +159,11 @@ TEST_CASE("a log apart from its checkpoint's beginning is replayed from the firs
 TEST_CASE("the file initialize marks the key of an empty member, and goes", "[storage][recovery]") {
     struct Case {
         const char* name;
-        bool member, in_log_root, there;
+        bool in_log_root, there;
     };
-    const auto c = GENERATE(values<Case>({{"no file", true, false, false},
-                                          {"beside the data", true, false, true},
-                                          {"beside the log, where ZooKeeper looks", true, true, true},
-                                          {"of a server that is alone", false, false, true}}));
+    const auto c = GENERATE(values<Case>({{"no file", false, false},
+                                          {"beside the data", false, true},
+                                          {"beside the log, where ZooKeeper looks", true, true}}));
     CAPTURE(c.name);
     const TemporaryDirectory directory;
     const auto data = directory.path() / "data";
@@ -172,10 +171,10 @@ TEST_CASE("the file initialize marks the key of an empty member, and goes", "[st
     const auto file = (c.in_log_root ? log : data) / "initialize";
     std::filesystem::create_directories(file.parent_path());
     if (c.there) std::ofstream(file) << "";
-    const Server server({.data_root = data, .log_root = log, .member = c.member});
+    const Server server({.data_root = data, .log_root = log});
     REQUIRE(server.error.empty());
     CHECK_FALSE(std::filesystem::exists(file));
-    CHECK(server.storage.initialized == (c.there && c.member));
+    CHECK(server.storage.initialized == c.there);
     CHECK(wire::ensemble_number(server.storage.hard_state_found.secret).has_value() == server.storage.initialized);
 }
 

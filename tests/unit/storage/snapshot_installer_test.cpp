@@ -80,8 +80,9 @@ TEST_CASE("a snapshot takes the place of log and checkpoint", "[storage][install
     CHECK(server.storage.checkpoint_found.zxid == Zxid{kSnapshotZxid.value + 1});
     CHECK(server.storage.log_found.zxid_begin == kSnapshotZxid);
     CHECK(server.records == std::vector<Zxid>{Zxid{kSnapshotZxid.value + 2}, Zxid{kSnapshotZxid.value + 3}});
-    CHECK(names_in(directory.path() / "zabd") ==
-          std::set<std::string>{"checkpoint.1", "format", "hard-state", "lock", "log.1", "running.log"});
+    CHECK(names_in(directory.path() / "zabd") == std::set<std::string>{"checkpoint.1", "format", "hard-state", "lock",
+                                                                       "log.1", "origin", "origin-link",
+                                                                       "running.log"});
 }
 
 TEST_CASE("one snapshot after the other can be installed, also in one life", "[storage][install]") {
@@ -125,7 +126,7 @@ TEST_CASE("Z-12: a snapshot that broke off leaves nothing behind", "[storage][in
     CHECK(server.error.where.empty());
     CHECK(server.nodes.size() == (dropped ? kSnapshotNodes + 1 : 5));
     CHECK(server.nodes.at(NodeId{3}) == (dropped ? "whole" : "old"));
-    CHECK(names_in(directory.path() / "zabd").size() == 6);
+    CHECK(names_in(directory.path() / "zabd").size() == 8);
 }
 
 TEST_CASE("S-14: a snapshot waits whichever call finds no space, and says where", "[storage][install]") {
@@ -214,7 +215,7 @@ TEST_CASE("Z-12 Z-16: killed at any call of the disk, an install leaves the old 
                 REQUIRE(server.storage.log_found.zxid_begin == kSnapshotZxid);
                 REQUIRE(server.storage.log_found.zxid_last >= kSnapshotZxid);
             }
-            REQUIRE(names_in(options.data_root / "zabd").size() == 6);
+            REQUIRE(names_in(options.data_root / "zabd").size() == 8);
         }
     }
     CHECK(call > 40);

@@ -97,6 +97,16 @@ TEST_CASE("what a learner says of itself has an extension only from zabd", "[wir
     CHECK(decode_learner_info(whole.view())->ensemble == 9);
 }
 
+TEST_CASE("a learner tells of a file copy, and a leader of the former timeout", "[wire][quorum]") {
+    const auto learner = decode_learner_info(
+        encoded_info(LearnerInfo{.zabd = true, .priority = 255, .copied = true, .checks_lines_early = true}).view());
+    CHECK((learner->copied && !learner->copied_promise && learner->checks_lines_early && learner->priority == 255));
+    const LeaderInfo sent{
+        .secret = some_secret(), .lineage = {HistoryId{7}}, .former_timeout = std::chrono::minutes(2)};
+    const auto leader = decode_leader_info(encoded_info(sent).view());
+    CHECK((leader->lineage == sent.lineage && leader->former_timeout == sent.former_timeout));
+}
+
 TEST_CASE("a marked key tells the number of its ensemble", "[wire][quorum]") {
     auto key = some_secret();
     CHECK_FALSE(ensemble_number(key));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "wire/jute.hpp"
+#include "zab/evidence.hpp"
 #include "zab/leader/broadcast.hpp"
 #include "zab/leader/discovery.hpp"
 #include "zab/leader/leader_epoch.hpp"
@@ -54,14 +55,17 @@ struct Bench {
     Instant now{};
     Outputs out;
     Replica replica;
+    Evidence evidence{replica};
 };
 
 /// That server as a leader. The link of a learner has the learner's number.
 struct LeaderBench : Bench {
-    LearnerHandler& connect(const wire::LearnerInfo& info, bool observes = false) {
+    using Bench::Bench;
+
+    LearnerHandler& connect(const wire::LearnerInfo& info, bool observes = false, Epoch accepted = 1) {
         const LinkId link{static_cast<std::uint64_t>(info.server)};
         learners.add(now, {.link = link});
-        learners.find(link)->introduce(info, observes);
+        learners.find(link)->introduce(info, accepted, observes);
         return *learners.find(link);
     }
     std::optional<Rejection> promise(LearnerHandler& learner, std::int32_t current_epoch, Zxid last) {
@@ -72,7 +76,7 @@ struct LeaderBench : Bench {
     LearnerHandler& join(const wire::LearnerInfo& info, bool observes = false) {
         if (epoch.number() == 0) (void)discovery.begin(out);
         auto& learner = connect(info, observes);
-        (void)discovery.admit(now, learner, 1, out);
+        (void)discovery.admit(now, learner, out);
         finish_saves();
         discovery.on_storage_progress(now, out);
         (void)promise(learner, 1, kHistoryEnd);

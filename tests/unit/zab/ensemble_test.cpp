@@ -1,9 +1,9 @@
 #include "tests/unit/zab/ensemble.hpp"
 
 #include "tests/catch.hpp"
+#include "wire/ensemble_key.hpp"
 
 #include <algorithm>
-#include <bit>
 #include <string>
 
 namespace zabd::zab {
@@ -20,23 +20,21 @@ TEST_CASE("a fresh ensemble forms by itself and broadcasts", "[zab][ensemble]") 
     }
 }
 
-TEST_CASE("a new ensemble forms in every order, with every minority missing", "[zab][ensemble]") {
+TEST_CASE("a new ensemble forms in every order, once its last voter runs", "[zab][ensemble]") {
     const int voters = GENERATE(3, 5);
     const bool upwards = GENERATE(true, false);
-    for (unsigned present = 0; present < 1U << voters; ++present) {
-        CAPTURE(voters, upwards, present);
-        if (std::popcount(present) <= voters / 2) continue;
-        Ensemble ensemble({.voters = voters, .seed = present, .up = false});
+    for (int late = 1; late <= voters; ++late) {
+        CAPTURE(voters, upwards, late);
+        Ensemble ensemble({.voters = voters, .seed = static_cast<std::uint64_t>(late), .up = false});
         for (int n = 0; n < voters; ++n) {
             const int id = upwards ? n + 1 : voters - n;
-            if ((present >> (id - 1) & 1U) == 0) continue;
-            ensemble.start(id);
+            if (id != late) ensemble.start(id);
             ensemble.run(static_cast<int>(ensemble.random()() % 300));
         }
+        REQUIRE_FALSE(ensemble.run_until([&] { return ensemble.leader() != nullptr; }, 20'000));
+        ensemble.start(late);
         REQUIRE(ensemble.run_until([&] { return ensemble.leader() != nullptr; }));
-        const auto last = ensemble.submit(*ensemble.leader(), "without the others");
-        for (int id = 1; id <= voters; ++id)
-            if (!ensemble.server(id).up()) ensemble.start(id);
+        const auto last = ensemble.submit(*ensemble.leader(), "the first");
         REQUIRE(ensemble.run_until([&] { return all_have(ensemble, last); }));
         ensemble.check();
     }
@@ -64,8 +62,11 @@ TEST_CASE("a server with a history of its own stays out of an ensemble that form
     auto& old = ensemble.server(late);
     old.hard = {.accepted_epoch = epoch, .current_epoch = epoch, .has_history = true};
     for (Counter n = 1; n <= 5; ++n) old.log.push_back({Zxid::of(epoch, n), Bytes::copy_of("old")});
-    for (const int id : {1, 2, 3})
-        if (id != late) ensemble.start(id);
+    for (const int id : {1, 2, 3}) {
+        if (id == late) continue;
+        wire::mark_as_new(ensemble.server(id).hard.secret);  // as the file `initialize` does
+        ensemble.start(id);
+    }
     REQUIRE(ensemble.run_until([&] { return ensemble.leader() != nullptr; }));
     Zxid last;
     for (int n = 0; n < 9; ++n) last = ensemble.submit(*ensemble.leader(), "new");

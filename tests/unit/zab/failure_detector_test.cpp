@@ -9,7 +9,7 @@ namespace {
 
 TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum backs it", "[zab][election]") {
     Bench bench;
-    Voter voter(bench.replica);
+    Voter voter(bench.replica, bench.evidence);
     FailureDetector failure_detector(bench.replica, voter);
     voter.end_role(bench.now, {.designated = ServerId{1}});
     failure_detector.begin(bench.now, voter.elect(bench.now, bench.out).value());
@@ -31,7 +31,7 @@ TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum b
 
 TEST_CASE("a ZooKeeper server that looks for a leader is left in silence until its link ends", "[zab][election]") {
     Bench bench;
-    Voter voter(bench.replica);
+    Voter voter(bench.replica, bench.evidence);
     FailureDetector failure_detector(bench.replica, voter);
     voter.end_role(bench.now, {.designated = ServerId{1}});
     failure_detector.begin(bench.now, voter.elect(bench.now, bench.out).value());

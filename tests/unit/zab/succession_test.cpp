@@ -51,11 +51,13 @@ TEST_CASE("only a successor at a member's address fences", "[zab][succession]") 
     }
     SECTION("it has never served") { sent.zabd->established = false; }
     SECTION("it was founded empty") { sent.zabd->restored = false; }
+    SECTION("it is a drill") { sent.zabd->history = HistoryId{0x3000'0000'0000'0008}; }
     SECTION("it is earlier") { sent.epoch = 4; }
     SECTION("it has our history") { sent.zabd->history = HistoryId{7}; }
     SECTION("its certificate is no member's") { message.unauthenticated = true; }
     auto replica = production_member();
-    Succession succession(replica);
+    Evidence evidence(replica);
+    Succession succession(replica, evidence);
     Outputs out;
     succession.start(out);
     succession.on(message, out);
@@ -66,7 +68,8 @@ TEST_CASE("only a successor at a member's address fences", "[zab][succession]") 
 TEST_CASE("the clock advances only an unused restored history, and by a day at most", "[zab][succession]") {
     const bool unused = GENERATE(false, true);
     auto replica = production_member({.id = HistoryId{7}, .first = unused ? kLastWrite : Zxid::of(4, 1)});
-    Succession succession(replica);
+    Evidence evidence(replica);
+    Succession succession(replica, evidence);
     Outputs out;
     succession.set_wall_clock(kToday);
     CHECK(succession.begin_leading(out) == (unused ? 86'405U : 0U));

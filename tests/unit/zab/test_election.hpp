@@ -15,8 +15,8 @@ inline constexpr ServerId kOne{1}, kTwo{2}, kThree{3}, kFour{4};
 /// Server 1 of three voters, and what it is told by hand.
 class TestElection {
 public:
-    explicit TestElection(Membership membership = Membership({kOne, kTwo, kThree}), BootstrapOptions forming = {})
-        : election(kOne, std::move(membership), "version=0", forming) {}
+    explicit TestElection(Membership membership = Membership({kOne, kTwo, kThree}), bool autocreate = true)
+        : election(kOne, std::move(membership), "version=0", autocreate) {}
 
     void begin(std::optional<Zxid> zxid, Epoch epoch = 0, std::uint64_t ensemble = 0) {
         out.clear();

@@ -27,7 +27,8 @@ TEST_CASE("errors of the protocol have a status and a name", "[admin][reply]") {
         {ErrorCode::kMarshallingError, 400, "Marshalling"},
         {ErrorCode::kNotReadOnly, 503, "NotServing"},
         {ErrorCode::kSessionExpired, 503, "NotServing"},
-        {ErrorCode::kRuntimeInconsistency, 500, "Internal"},
+        {ErrorCode::kRuntimeInconsistency, 503, "NotServing"},
+        {static_cast<ErrorCode>(-3), 500, "Internal"},
     }));
     const auto response = error_reply(c.error, "/a");
     CHECK(response.status == c.status);

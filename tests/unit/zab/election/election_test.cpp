@@ -254,41 +254,8 @@ TEST_CASE("Z-15: a voter with nothing is counted when all have nothing", "[zab][
     }
 }
 
-TEST_CASE("two of three empty voters form an ensemble when the third is not heard for some seconds",
-          "[zab][election]") {
-    TestElection node;
-    node.begin(std::nullopt);
-    const auto speak = [&](Millis time) {
-        for (Millis passed{0}; passed < time; passed += Millis(1000)) {
-            node.wait(Millis(1000));
-            if (node.election.forms_new()) return;
-            node.looking(kTwo, 2, -1);
-        }
-    };
-    speak(Millis(4000));
-    REQUIRE_FALSE(node.election.forms_new());
-    SECTION("it stays away") {
-        speak(Millis(2000));
-        CHECK(node.election.forms_new());
-        const auto warned = std::ranges::any_of(node.out, [](const Output& output) {
-            const auto* note = std::get_if<Note>(&output);
-            return note && note->warning && note->text.find("without server=3") != std::string::npos;
-        });
-        CHECK(warned);
-    }
-    SECTION("it comes and has a history") {
-        node.looking(kThree, 3, 0x100000001, 1, 1);
-        speak(Millis(60'000));
-        CHECK_FALSE(node.election.forms_new());
-    }
-    SECTION("the others are not heard any more either") {
-        node.wait(Millis(60'000));
-        CHECK_FALSE(node.election.forms_new());
-    }
-}
-
 TEST_CASE("with db.autocreate=false empty voters form no ensemble", "[zab][election]") {
-    TestElection node(Membership({kOne, kTwo, kThree}), {.allowed = false});
+    TestElection node(Membership({kOne, kTwo, kThree}), false);
     node.begin(std::nullopt);
     for (int n = 0; n < 20; ++n) {
         node.looking(kTwo, 2, -1);
@@ -299,17 +266,46 @@ TEST_CASE("with db.autocreate=false empty voters form no ensemble", "[zab][elect
     CHECK(node.election.why_no_leader(node.now).contains("create the file initialize"));
 }
 
-TEST_CASE("with needs_all a silent voter is not assumed to be empty", "[zab][election]") {
-    TestElection node(Membership({kOne, kTwo, kThree}), {.needs_all = true});
+TEST_CASE("a silent voter is not assumed to be empty", "[zab][election]") {
+    TestElection node;
     node.begin(std::nullopt);
     for (int n = 0; n < 60; ++n) {
         node.looking(kTwo, 2, -1);
         node.wait(Millis(1000));
     }
     CHECK_FALSE(node.election.forms_new());
+    const auto why = node.election.why_no_leader(node.now);
+    CHECK((why.contains("not heard: server=3.") && why.contains("the file initialize")));
     node.looking(kThree, 3, -1);
     node.wait(Millis(1000));
     CHECK(node.election.forms_new());
+}
+
+TEST_CASE("evidence of earlier data at one voter keeps all from founding an ensemble", "[zab][election]") {
+    const bool here = GENERATE(false, true);
+    TestElection node;
+    node.election.begin(node.now, {.zxid = std::nullopt, .earlier_data = here ? "See zabd.old." : ""}, node.out);
+    CHECK(node.received()->notification.zabd->earlier_data == here);
+    node.hear(kTwo, {PeerState::kLooking, 2, -1, 1, 0, 2, "", {{.earlier_data = !here}}});
+    node.hear(kThree, {PeerState::kLooking, 3, -1, 1, 0, 2, "", {{}}});
+    node.wait(Millis(1000));
+    CHECK_FALSE(node.election.forms_new());
+    const auto why = node.election.why_no_leader(node.now);
+    CHECK(why.contains(here ? "See zabd.old." : "evidence of earlier data at server=2"));
+    CHECK_FALSE(why.contains("initialize"));
+}
+
+TEST_CASE("a voter that waits for its archive follows a quorum, but helps none", "[zab][election]") {
+    TestElection node;
+    node.election.begin(node.now, {.zxid = std::nullopt, .awaits_archive = true}, node.out);
+    CHECK(std::pair(node.received()->notification.zxid, node.received()->notification.epoch) == std::pair(-1L, 1L));
+    node.looking(kTwo, 2, -1);
+    node.looking(kThree, 3, -1);
+    node.wait(Millis(1000));
+    CHECK_FALSE(node.election.forms_new());
+    node.hear(kTwo, {PeerState::kFollowing, 3, 0x100000009, 2, 1});
+    node.hear(kThree, {PeerState::kLeading, 3, 0x100000009, 2, 1});
+    CHECK(node.election.winner() == kThree);
 }
 
 TEST_CASE("the only voter needs nobody to form an ensemble", "[zab][election]") {
@@ -495,6 +491,8 @@ TEST_CASE("empty voters found no ensemble once any server has told of data", "[z
     if (tells) node.hear(from, told);
     node.wait(2 * Bootstrap::kAbsence);
     node.looking(kTwo, 2, -1);
+    if (!tells || from != kThree) node.looking(kThree, 3, -1);
+    node.wait(Millis(200));
     CHECK(node.election.forms_new() == !tells);
     CHECK(node.election.why_no_leader(node.now).contains("there are data at " + server_name(from)) == tells);
 }

@@ -25,6 +25,15 @@ TEST_CASE("a leader with one voter less is elected by its own quorum", "[zab][el
     CHECK(members.unlisted(Instant(Millis(1))).empty());
 }
 
+TEST_CASE("a new voter is not needed for an election while it is empty", "[zab][election]") {
+    const Membership four({kOne, kTwo, kThree, kFour});
+    PeerMembers members(kThree, four);
+    members.on({}, vote_with_three_lines(), "");
+    const bool empty = GENERATE(false, true);
+    members.on({}, {kFour, {.leader = 4, .zxid = empty ? -1 : 5, .epoch = empty ? 0 : 1}}, "");
+    CHECK(members.elect({kTwo, kThree}, kThree) == empty);
+}
+
 TEST_CASE("a leader with one voter more is joined without hearing that voter", "[zab][election]") {
     const Membership four({kOne, kTwo, kThree, kFour});
     PeerMembers members(kFour, four);

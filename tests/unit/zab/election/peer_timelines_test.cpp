@@ -11,10 +11,10 @@ TEST_CASE("a server of another ensemble is foreign only to one with records", "[
     Bootstrap heard(kOne, membership);
     heard.on(Instant{},
              {kTwo, {.leader = 2, .zxid = 9, .epoch = 1, .zabd = wire::NotificationExtension{.ensemble = 22}}});
-    PeerTimelines peer_timelines(kOne, heard, {});
-    peer_timelines.begin({.ensemble = 11}, 1, false);
+    PeerTimelines peer_timelines(kOne, heard);
+    peer_timelines.begin({.ensemble = 11}, 1, false, {});
     CHECK(peer_timelines.may_elect({2, 9, 1}, {1, 0, 1}));
-    peer_timelines.begin({.ensemble = 11}, 1, true);
+    peer_timelines.begin({.ensemble = 11}, 1, true, {});
     CHECK_FALSE(peer_timelines.may_elect({2, 9, 1}, {1, 7, 1}));
     CHECK_FALSE(peer_timelines.foreign(kThree));
 
@@ -35,8 +35,11 @@ TEST_CASE("nobody may lead who lacks the end of the archive, until we have serve
     Bootstrap heard(kOne, membership);
     heard.on(Instant{}, {kTwo, {.leader = 2, .zabd = wire::NotificationExtension{.branch = up_to(6)}}});
     heard.on(Instant{}, {kThree, {.leader = 3, .zabd = wire::NotificationExtension{.branch = up_to(7)}}});
-    PeerTimelines peer_timelines(kOne, heard, {up_to(7)});
-    peer_timelines.begin({.branch = up_to(5)}, 1, true);
+    PeerTimelines peer_timelines(kOne, heard);
+    ArchiveEnds archived;
+    archived.add({up_to(5)});
+    archived.add({up_to(7)});
+    peer_timelines.begin({.branch = up_to(5)}, 1, true, archived);
     CHECK_FALSE(peer_timelines.may_lead(kOne));
     CHECK_FALSE(peer_timelines.may_lead(kTwo));
     CHECK(peer_timelines.may_lead(kThree));

@@ -9,7 +9,7 @@ namespace {
 TEST_CASE("the epoch is above those of a quorum, and a learner hears of it when it is on disk", "[zab][leader]") {
     LeaderBench bench;
     CHECK_FALSE(bench.discovery.begin(bench.out));
-    CHECK_FALSE(bench.discovery.admit(bench.now, bench.connect({.server = 2, .zabd = true}), 6, bench.out));
+    CHECK_FALSE(bench.discovery.admit(bench.now, bench.connect({.server = 2, .zabd = true}, false, 6), bench.out));
     CHECK(bench.epoch.number() == 7);
     bench.discovery.on_storage_progress(bench.now, bench.out);
     CHECK(bench.sent().empty());
@@ -17,7 +17,8 @@ TEST_CASE("the epoch is above those of a quorum, and a learner hears of it when 
     bench.discovery.on_storage_progress(bench.now, bench.out);
     CHECK(bench.sent() == Types{wire::PacketType::kLeaderInfo});
 
-    const auto rejection = bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}), 8, bench.out);
+    const auto rejection =
+        bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}, false, 8), bench.out);
     REQUIRE(rejection);
     CHECK(rejection->against == Rejection::Against::kLeader);
 }
@@ -26,7 +27,7 @@ TEST_CASE("a promise counts if it is the first one, from a voter without a newer
     LeaderBench bench;
     CHECK_FALSE(bench.discovery.begin(bench.out));
     auto& voter = bench.connect({.server = 2, .zabd = true});
-    CHECK_FALSE(bench.discovery.admit(bench.now, voter, 1, bench.out));
+    CHECK_FALSE(bench.discovery.admit(bench.now, voter, bench.out));
     bench.finish_saves();
     bench.discovery.on_storage_progress(bench.now, bench.out);
 
@@ -42,6 +43,23 @@ TEST_CASE("a promise counts if it is the first one, from a voter without a newer
         CHECK(bench.promise(voter, 1, Zxid::of(1, 6)).value().why.starts_with("has a newer history"));
         CHECK(bench.epoch.phase() == LeaderEpoch::Phase::kPromised);
     }
+}
+
+TEST_CASE("two copies of three count only to resume an epoch that they have promised", "[zab][leader]") {
+    auto state = Bench::usual_state();
+    state.accepted_epoch = state.current_epoch = GENERATE(1, 2);  // our history ends in epoch 1
+    state.members = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nversion=0";
+    const bool promise_is_copied = GENERATE(false, true);
+    LeaderBench bench(state);
+    CHECK_FALSE(bench.discovery.begin(bench.out));
+    for (const int server : {2, 3}) {
+        const wire::LearnerInfo info{
+            .server = server, .zabd = true, .no_history = true, .copied = true, .copied_promise = promise_is_copied};
+        CHECK_FALSE(bench.discovery.admit(bench.now, bench.connect(info, false, state.accepted_epoch), bench.out));
+    }
+    const bool resumes = state.current_epoch == 2 && !promise_is_copied;
+    CHECK((bench.epoch.number() != 0) == resumes);
+    CHECK(bench.discovery.why_blocked().contains("zabd recover") == !resumes);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
     LeaderBench bench;
     bench.join({.server = 2, .zabd = true});
     auto& late = bench.connect({.server = 3, .zabd = true, .knows_alive = true});
+    late.admit();
     late.send_leader_info(bench.now, bench.now, bench.out);
     late.acknowledge_epoch(Zxid::of(1, 2), false);
     late.begin_sync(bench.now, std::nullopt, bench.out);
@@ -30,8 +31,9 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
 TEST_CASE("Z-82: a learner soon leaves a leader that falls silent after any of its first packets", "[zab][leader]") {
     LeaderBench leader;
     leader.join({.server = 2, .zabd = true});
-    leader.connect({.server = 3, .zabd = true, .knows_alive = true})
-        .send_leader_info(leader.now, leader.now, leader.out);
+    auto& late = leader.connect({.server = 3, .zabd = true, .knows_alive = true});
+    late.admit();
+    late.send_leader_info(leader.now, leader.now, leader.out);
     REQUIRE(leader.count<SendPacket>() == 2);
     const auto received = GENERATE(0, 1, 2);
     CAPTURE(received);
@@ -71,7 +73,7 @@ TEST_CASE("an early UPTODATE needs our epoch on disk and a voter that asks, and 
     (void)bench.discovery.begin(bench.out);
     auto& voter = bench.connect({.server = 2, .zabd = true, .early_up_to_date = asks});
     auto& observer = bench.connect({.server = 4, .zabd = true, .early_up_to_date = true}, true);
-    for (auto* learner : {&voter, &observer}) (void)bench.discovery.admit(bench.now, *learner, 1, bench.out);
+    for (auto* learner : {&voter, &observer}) (void)bench.discovery.admit(bench.now, *learner, bench.out);
     bench.finish_saves();
     bench.discovery.on_storage_progress(bench.now, bench.out);
     for (auto* learner : {&voter, &observer}) (void)bench.promise(*learner, 1, Bench::kHistoryEnd);
