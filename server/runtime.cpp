@@ -11,6 +11,7 @@
 #include "server/system/role_query.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/data_dir.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -143,9 +144,10 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
 }
 
 Result<void> Runtime::Impl::run() {
-    const auto role = [this] {
+    const auto role = [this]() -> Result<std::string> {
         const auto status = shells_.driver()->inspect().status();
-        return status.serving && !receiver_ ? std::string(state_name(status.state)) : std::string();
+        if (status.serving && !receiver_) return std::string(state_name(status.state));
+        return failure(ErrorKind::kIo, shells_.driver()->inspect().zab().why_not_serving());
     };
     const auto ports = [this] {
         PortNumbers numbers{process_.admin_port};  // another program may have the configured one

@@ -1,5 +1,6 @@
 #include "server/shells.hpp"
 
+#include "base/system/background_call.hpp"
 #include "base/text.hpp"
 #include "net/dns/lookup.hpp"
 #include "server/config/derived_options.hpp"
@@ -17,6 +18,16 @@
 #include <random>
 
 namespace zabd::server {
+namespace {
+
+/// One that was created after our start would let this server vote when it next loses its data.
+void remove_initialize_files(const storage::Layout& layout) {
+    start_background_call([sides = layout.sides()] {
+        for (const auto& side : sides) (void)storage::real_file_system().remove(side.initialize_file());
+    });
+}
+
+}  // namespace
 
 namespace asio = boost::asio;
 using std::chrono::steady_clock;
@@ -273,6 +284,7 @@ void Shells::execute(core::Event& output) {
     if (output.kind != core::Event::Kind::kRole) return;
     if (config_.ensemble) peers_->follow_lists(*config_.ensemble, core_->inspect().members());
     report_quorum();
+    if (core_->inspect().status().serving) remove_initialize_files(config_.layout());
     owner_.show_status(output.detail);
     core_.stages().cancel();
     proposals_ = {};

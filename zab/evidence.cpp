@@ -25,6 +25,12 @@ std::string ArchiveEnds::why_behind(const Branch& ours) const {
     return {};
 }
 
+bool ArchiveEnds::contradict(const Branch& ours) const {
+    const auto is_forked = [&](const Branch& end) { return compare(ours, end) == Relation::kForked; };
+    return std::ranges::any_of(of_archives_,
+                               [&](const auto& ends) { return !ends.empty() && std::ranges::all_of(ends, is_forked); });
+}
+
 Evidence::Evidence(const Replica& replica) : replica_(replica) { ends_.add(replica.options().evidence.archived); }
 
 void Evidence::on(const ArchiveRead& read) {
@@ -37,7 +43,7 @@ void Evidence::on(const ArchiveRead& read) {
     ++reads_;
     highest_ = std::max(highest_, read.highest);
     if (!served_) ends_.add(ends);
-    if (is_overdue()) late_.push_back(ends);
+    if (is_overdue()) late_.add(ends);
     for (const auto& other : read.histories)
         if (own != HistoryId::kNone && replaces(other, own, std::max(state.accepted_epoch, last.epoch()), ours))
             successor_ = other.lineage.id;
@@ -47,9 +53,9 @@ std::string Evidence::earlier_data() const {
     if (replica_.history().last() != Zxid{}) return {};
     if (const auto& path = replica_.options().evidence.set_aside; !path.empty())
         return "It does not begin with an empty tree, because " + path +
-               " has earlier data. To use them, stop this server and let that directory replace zabd/. Or start a "
-               "member that has data, or use zabd restore. If they are not needed, move them elsewhere and start "
-               "again.";
+               " has earlier data. To use them, stop this server, remove its new zabd/, and rename that directory to "
+               "zabd. Or start a member that has data, or use zabd restore. If they are not needed, move them "
+               "elsewhere and start again.";
     if (highest_ == Zxid{}) return {};
     return "It does not begin with an empty tree, because its archive has earlier data, up to zxid=" + hex(highest_) +
            ". Start a member that has data, or use zabd restore. If they are not needed, configure an empty archive "
@@ -68,12 +74,8 @@ std::string Evidence::judge(bool founded) {
     const auto& state = replica_.hard_state();
     const bool alone = replica_.members().joint().voters().size() == 1;
     const auto ours = alone ? replica_.identity().branch : epoch_branch(state.timelines, state.current_epoch);
-    for (const auto& ends : late) {
-        const auto is_forked = [&](const Branch& end) { return compare(ours, end) == Relation::kForked; };
-        const auto why = why_behind_archive(ours, ends);
-        if (!why.empty() && (alone || std::ranges::all_of(ends, is_forked))) return "this server " + why;
-    }
-    return {};
+    const auto why = late.why_behind(ours);
+    return !why.empty() && (alone || late.contradict(ours)) ? "this server " + why : "";
 }
 
 }  // namespace zabd::zab

@@ -25,8 +25,11 @@ namespace zabd::zab {
 class ArchiveEnds {
 public:
     void add(std::vector<Branch> ends) { of_archives_.push_back(std::move(ends)); }
+    [[nodiscard]] bool empty() const { return of_archives_.empty(); }
     /// As why_behind_archive(), for any of the archives.
     [[nodiscard]] std::string why_behind(const Branch& ours) const;
+    /// An archive has only branches that have forked from ours.
+    [[nodiscard]] bool contradict(const Branch& ours) const;
 
 private:
     std::vector<std::vector<Branch>> of_archives_;
@@ -69,9 +72,9 @@ private:
     std::size_t reads_ = 0;
     bool served_ = false;
     Zxid highest_;
-    ArchiveEnds ends_;                       // until we have served
-    std::vector<std::vector<Branch>> late_;  // the same of archives that were overdue, until they are judged
-    std::optional<HistoryId> successor_;     // until it is judged
+    ArchiveEnds ends_;                    // until we have served
+    ArchiveEnds late_;                    // the same of archives that were overdue, until they are judged
+    std::optional<HistoryId> successor_;  // until it is judged
 };
 
 }  // namespace zabd::zab

@@ -455,8 +455,9 @@ std::string QuorumPeer::Impl::why_not_alone() const {
     if (evidence.awaits_archive()) return "this server reads its archive.";
     if (const auto why = evidence.ends().why_behind(replica.identity().branch); !why.empty())
         return "this server " + why +
-               ". So it is an old copy (stale), or has lost the end of its log. Use zabd restore to get the archive's "
-               "state, or zabd recover to continue with this one as a new history.";
+               ". So it is an old copy (stale), or has lost the end of its log. If another server has taken over, "
+               "stop this one. Otherwise use zabd restore to get the archive's state, or zabd recover to continue with "
+               "this one as a new history.";
     const auto& state = replica.hard_state();
     if (state.has_history || replica.history().last() != Zxid{} || is_founder(state)) return {};
     if (state.current_epoch != 0) return "this server has lost its history. Use zabd recover, or zabd restore.";
@@ -575,7 +576,8 @@ bool QuorumPeer::withholds_data() const {
     if (self.serving) return false;
     const auto& election = self.voter.election();
     return self.standalone || self.replica.proves_nothing() || stands_aside() || self.evidence.awaits_archive() ||
-           !self.replica.is_member() || election.omitted_by() || election.peer_timelines().foreign_server_serves();
+           !self.replica.is_member() || election.omitted_by() || election.peer_timelines().foreign_server_serves() ||
+           self.evidence.ends().contradict(self.replica.identity().branch);
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }

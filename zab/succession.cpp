@@ -218,10 +218,14 @@ std::string Succession::why_aside() const {
                ". To join that ensemble, stop this server, list all members in its zoo.cfg, and move zabd/ out of its "
                "dataDir and dataLogDir. If these data are the right ones, empty the other members instead.";
     if (!rival_) return "these data were restored or recovered, so this server first listens for the former ensemble.";
+    if (replica_.hard_state().lineage.is(Purpose::kDrill))
+        return "these data are a drill, but " + server_name(*rival_) +
+               " serves an ensemble that has this server as a member. Give the drill addresses of its own.";
     return server_name(*rival_) +
            " has the history of another ensemble, which has this server as a member and was still serving. So the "
-           "restored or recovered data do not serve. To replace it, stop that ensemble and restart this server: its "
-           "later writes are lost. To rejoin it, stop this server and move zabd/ out of its dataDir and dataLogDir. A "
+           "restored or recovered data do not serve. To replace it, stop that ensemble, restore or empty its members, "
+           "and restart this server: its later writes are lost. To rejoin it, stop this server and move zabd/ out of "
+           "its dataDir and dataLogDir. A "
            "clone needs addresses of its own.";
 }
 

@@ -5,6 +5,7 @@
 #include "server/data/storage_shell.hpp"
 #include "storage/backup/recovery_target.hpp"
 #include "zab/ensemble_id.hpp"
+#include "zab/quorum_peer.hpp"
 
 namespace zabd::server {
 
@@ -46,6 +47,7 @@ public:
                                        .serving = status.serving && status.state != core::ServerState::kReadOnly,
                                        .confirmed = state.has_history && !state.provisional &&
                                                     point.zxid >= state.fuzzy_until &&
+                                                    !context.core().inspect().zab().withholds_data() &&
                                                     context.core().inspect().residence() == core::Residence::kInMemory,
                                        .log_end = status.zxid_proposed};
         });

@@ -32,8 +32,8 @@ backup::StartingServer starting_server(const Config& config, const HardState& st
 /// Shared with its thread, which may outlive the server.
 struct ArchiveLookout::Reader {
     void run() {
-        constexpr Millis kPauseMax{15'000};
-        for (Millis pause{100}; !stopping; pause = std::min(2 * pause, kPauseMax)) {
+        const Millis pause_max{is_bucket ? 15'000 : 1000};
+        for (Millis pause{100}; !stopping; pause = std::min(2 * pause, pause_max)) {
             auto found = attempt();
             std::unique_lock lock(mutex);
             outcome = std::move(found);

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kRoleWaitMax{5};
 
 std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const Config& config,
                                                    const std::vector<PortProblem>& problems,
-                                                   std::function<std::string()> role,
+                                                   std::function<Result<std::string>()> role,
                                                    std::function<PortNumbers()> ports) {
     std::string ids;
     for (const auto& problem : problems) ids += problem.id + "\n";
@@ -29,7 +29,9 @@ std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, 
         for (const auto port : ports()) numbers += std::to_string(port) + "\n";
         std::string hangs;
         for (const auto& warning : hang_warnings(config)) hangs += warning + "\n";
-        if (link.send_text(role()) && link.send_text(ids) && link.send_text(numbers)) (void)link.send_text(hangs);
+        const auto found = role();
+        for (const auto& text : {found.value_or(""), ids, numbers, hangs, found ? "" : found.error().where})
+            if (!link.send_text(text)) break;
     };
     auto listener = LocalListener::open(io, kRoleSocket, config.data_dir, std::move(answer));
     if (listener) return std::move(*listener);
@@ -38,7 +40,7 @@ std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, 
 }
 
 Result<std::string> ask_role(const std::filesystem::path& data_dir) {
-    const auto none = [&](const char* why) { return failure(ErrorKind::kIo, data_dir.string() + ": " + why); };
+    const auto none = [&](const std::string& why) { return failure(ErrorKind::kIo, data_dir.string() + ": " + why); };
     auto link = LocalLink::connect(kRoleSocket, data_dir);
     if (!link)
         return none(
@@ -51,8 +53,10 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
         std::istringstream hangs(link->receive_text().value_or(""));
         for (std::string line; std::getline(hangs, line);) log_warning("{}", printable(line));
     }
-    if (role->empty()) return none("its server runs, but does not serve clients now");
-    return printable(*role);
+    if (!role->empty()) return printable(*role);
+    auto why = link->receive_text().value_or("");
+    std::erase_if(why, [](unsigned char one) { return one < ' '; });
+    return none("its server runs, but does not serve clients now" + (why.empty() ? why : ": " + why));
 }
 
 PortNumbers ask_ports(const std::filesystem::path& data_dir) {

@@ -4,7 +4,7 @@
 // Format    The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
 //           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
 //           A third has the numbers of its ports, a line each. 0.5.0 sends none. A fourth has the warnings about
-//           files that hang, a line each. 0.6.0 sends none.
+//           files that hang, a line each, and a fifth why it does not serve. 0.6.0 sends neither.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,11 +24,11 @@ namespace zabd::server {
 
 using PortNumbers = std::set<std::uint16_t>;
 
-/// `role` returns an empty text while the server does not serve. nullptr: there is no socket, and a warning says so.
+/// `role` fails with the reason while the server does not serve. nullptr: there is no socket, and a warning says so.
 /// `config` must outlive the listener.
 [[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const Config& config,
                                                                  const std::vector<PortProblem>& problems,
-                                                                 std::function<std::string()> role,
+                                                                 std::function<Result<std::string>()> role,
                                                                  std::function<PortNumbers()> ports);
 
 /// An error says why there is no role. Logs the server's warnings about files that hang.

@@ -10,6 +10,7 @@ from admin import admin_server
 from backups import archiving, await_archived, create, zabctl, zabd
 from ensemble import Ensemble
 from every_kind import tree_of
+from starts import put_back
 from status_judge import await_in_status
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -102,6 +103,23 @@ def test_a_replaced_server_is_fenced_by_its_archive_for_good(tmp_path, archive_k
     former.launch()
     await_in_status(former, "this server is fenced")
     former.kill()
+
+
+def test_a_server_that_a_copy_has_replaced_archives_nothing_and_stays_refused(tmp_path):
+    keys = archiving(tmp_path / "archive", logIntervalMs=3_600_000)
+    former, moved = with_archived_node(tmp_path / "former", keys), admin_server(tmp_path / "moved", keys)
+    put_back(former.data_dir, moved.data_dir, as_file_copy=True)
+    create(former.start(), "/not-archived")
+    former.kill()
+    with moved:
+        create(moved, "/of-the-copy")
+        zabctl(moved, "archive", "now")
+    archived = sorted((tmp_path / "archive").glob("2*"))
+    for _ in range(2):
+        former.launch()
+        await_in_status(former, "If another server has taken over")
+        assert former.stop() == 0
+    assert sorted((tmp_path / "archive").glob("2*")) == archived
 
 
 def test_a_replaced_server_serves_while_its_archive_is_away_and_stops_when_it_returns(tmp_path):

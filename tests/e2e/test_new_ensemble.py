@@ -122,3 +122,13 @@ def test_db_autocreate_off_waits_for_the_file_initialize(make_ensemble: Make) ->
     create(ensemble[1], "/a")
     ensemble.launch(3)  # it has none, and gets its data from the others
     ensemble.await_converged()
+
+
+def test_a_file_initialize_that_was_not_needed_is_removed(make_ensemble: Make) -> None:
+    ensemble = make_ensemble()
+    ensemble.launch(1, 2)
+    ensemble[1].await_in_log("listens on")
+    file = ensemble[1].data_dir / "initialize"
+    file.touch()
+    ensemble.launch(3)
+    ensemble.eventually(lambda: not file.exists(), "the file stays")

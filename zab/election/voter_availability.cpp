@@ -61,7 +61,7 @@ bool VoterAvailability::unheard(Instant now, ServerId voter) const {
 std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
     const auto voters = voters_that([&](ServerId voter) {
         return !unheard(now, voter) && heard_.with_data().contains(voter) &&
-               !has_copy(heard_.messages().at(voter).notification);
+               heard_.messages().at(voter).notification.zxid != -1;
     });
     return {voters.begin(), voters.end()};
 }

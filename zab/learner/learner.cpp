@@ -200,7 +200,10 @@ std::string Learner::why_not_serving() const {
     if (dialling()) return "connecting to " + whom + ".";
     if (promise_.phase() == Promise::Phase::kSaving) return waits_for_disk();
     switch (receiver_.phase()) {
-        case kWaiting: return whom + " is elected, and waits for a quorum or prepares our synchronisation.";
+        case kWaiting:
+            return whom +
+                   " is elected, and waits for a quorum or prepares our synchronisation. If that lasts, its status "
+                   "says why.";
         case kReceiving:
             return "receiving a snapshot from " + whom + ": " + std::to_string(receiver_.snapshot()->bytes >> 20) +
                    " MiB so far.";
