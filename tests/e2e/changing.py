@@ -117,9 +117,12 @@ class ChangingEnsemble(MixedEnsemble):
         clients = {n: [server, self[3]] if n < 3 else [server] for n, server in self.members.items()}
         with Load(clients, seed, timeout_ms=LONG_TIMEOUT_MS, mixed=bool(self.of_kind(ZOOKEEPER))) as load:
             writer = Writer("writer", [self[writes_at], self[3]])
-            for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
-                load.await_answers(*self.lines())
-                self.zabctl("members", *words)
+            for number, line in lines.items():
+                self.zabctl("members", "add", line)
+                load.await_answers(1, number)
+            for number in (1, 2):
+                load.await_answers()
+                self.zabctl("members", "remove", number)
             load.await_answers()
             writer.stop()
         return load, writer

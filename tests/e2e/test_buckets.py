@@ -130,7 +130,7 @@ def test_a_store_that_hangs_holds_up_neither_clients_nor_the_directory(tmp_path)
         assert "/served" in tree_of(server.start())
 
 
-def test_an_empty_server_beside_a_used_bucket_keeps_its_tokens_rising(tmp_path):
+def test_a_server_that_is_initialized_beside_a_used_bucket_keeps_its_tokens_rising(tmp_path):
     with Bucket(tmp_path / "s3") as bucket:
         server = harness.zabd(tmp_path / "server", bucket.keys())
         tokens = []
@@ -138,5 +138,6 @@ def test_an_empty_server_beside_a_used_bucket_keeps_its_tokens_rising(tmp_path):
             with server:
                 create(server, "/token")
                 tokens.append(tree_of(server)["/token"][1].czxid)
-            shutil.rmtree(server.data_dir)
+            shutil.rmtree(server.data_dir / "zabd")
+            (server.data_dir / "initialize").touch()
         assert tokens[0] < tokens[1]

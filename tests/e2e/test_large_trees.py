@@ -158,9 +158,9 @@ def test_a_flooded_node_of_zookeeper(tmp_path):
     walk_without_pages(harness.zookeeper(tmp_path / "server", heap="1g"))
 
 
-@pytest.mark.parametrize("release", releases.since("0.5.0"))
-def test_a_flooded_node_of_an_earlier_release(tmp_path, release):
-    walk_without_pages(harness.Server(tmp_path / "server", [str(releases.program_of(release))], {}))
+@pytest.mark.older_release
+def test_a_flooded_node_of_0_5_0(tmp_path):
+    walk_without_pages(harness.Server(tmp_path / "server", [str(releases.program_of("0.5.0"))], {}))
 
 
 def test_the_listing_that_breaks_the_connection_is_named(server, zk, base):

@@ -170,7 +170,7 @@ def test_a_former_holder_of_a_lock_does_not_write_after_the_next(ensemble: Split
 @pytest.mark.parametrize("leads", [ZOOKEEPER, ZABD])
 def test_the_client_moves_to_a_zookeeper_follower(tmp_path: pathlib.Path, leads: str) -> None:
     with contextlib.closing(SplitEnsemble(tmp_path, kinds={2: ZOOKEEPER, 3: leads}, config=LONG_HOLD)) as ensemble:
-        ensemble.launch(2, 3)
+        ensemble.launch_initialized(2, 3)
         assert ensemble.await_leader() == 3
         ensemble.launch(1)
         ensemble.await_all_in()

@@ -56,7 +56,7 @@ def test_an_observer_learns_through_zabd_voters_whoever_leads(tmp_path):
     ensemble = MixedEnsemble(tmp_path / "ensemble", {1: ZABD, 2: ZABD, 3: ZOOKEEPER, 4: ZOOKEEPER}, observers=1,
                              config=settings)
     try:
-        ensemble.launch(1, 3)       # all are on one host, so only the first can open the port
+        ensemble.launch_initialized(1, 3)       # all are on one host, so only the first can open the port
         assert ensemble.await_leader() == 3
         ensemble.launch(2, 4)
         ensemble.await_mode(4, "observer")

@@ -47,7 +47,8 @@ def test_both_answer_alike(tmp_path: pathlib.Path, kind: str) -> None:
 def test_one_three_five_three_with_a_zookeeper_member(tmp_path: pathlib.Path, seed: int, zookeeper: int) -> None:
     kinds = {number: ZOOKEEPER if number == zookeeper else ZABD for number in range(1, 6)}
     with ChangingEnsemble(tmp_path, {1: kinds[1]}) as ensemble:
-        lines = {number: ensemble.newcomer(number, kinds[number]) for number in (2, 3, 4, 5)}
+        # ZooKeeper comes first, because its arrival disconnects the clients.
+        lines = {number: ensemble.newcomer(number, kinds[number]) for number in (5, 2, 3, 4)}
         load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=3)
         load.judge()
         assert [len(client.sessions) for client in load.clients.values()] == [1] * 5

@@ -39,7 +39,9 @@ def test_zkcli_replaces_the_server_and_curator_follows(tmp_path: pathlib.Path) -
             curator.expect(f"servers {first}$")
             shell.await_start()
             shell.ask(f"addauth digest {SUPER_AUTH.decode()}")
-            answer = shell.ask(f"reconfig -v {ensemble.version()} -add {line} -remove 1")
+            shell.ask(f"reconfig -add {line}")
+            curator.expect(f"servers .*{ensemble[2].address}")
+            answer = shell.ask(f"reconfig -v {ensemble.version()} -remove 1")
             assert answer == f"Committed new configuration:\n{line}\nversion={ensemble.version()}\n"
             curator.expect(f"servers {ensemble[2].address}$")
             ensemble.kill(1)
