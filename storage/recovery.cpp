@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "storage/contents.hpp"
+#include "storage/log/format.hpp"
 #include "storage/preload.hpp"
 #include "wire/ensemble_key.hpp"
 
@@ -58,8 +59,25 @@ private:
         ZABD_TRY(check_preloaded_hard_state());
         auto loader = visitor_.state;
         if (visitor_.preloaded) loader.preloaded = &visitor_.preloaded->checkpoint;
+        if (!visitor_.preloaded) ZABD_TRY(fetch_log());
         store_ = ZABD_TRY(generations_.open_checkpoint(state().generation, loader, checkpoint_));
         return open_log();
+    }
+
+    /// Lets the disk read the beginning of the log while the checkpoint is loaded.
+    [[nodiscard]] Result<void> fetch_log() const {
+        constexpr std::uint64_t kAheadBytesMax = 512 << 20;
+        const auto directory = layout_.log(state().generation);
+        const auto names = ZABD_TRY(files_.list_if_present(directory));
+        std::uint64_t bytes = 0;
+        for (const auto& name : names) {
+            if (!segment_number(name)) continue;
+            const auto file = ZABD_TRY(files_.open_to_read(directory / name));
+            file->drop_cache();
+            bytes += file->size().value_or(0);
+            if (bytes <= kAheadBytesMax) file->read_ahead();
+        }
+        return {};
     }
 
     /// A server with a history must have a segment, because the log never removes its last one.
@@ -89,6 +107,7 @@ private:
     Result<void> open_log() {
         auto options = generations_.log_options(state().generation);
         options.preloaded = visitor_.preloaded ? &visitor_.preloaded->log : nullptr;
+        options.fetched = !visitor_.preloaded;
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {

@@ -49,6 +49,7 @@ struct LogOptions {
     /// For open(): the visitor has these records already (tailer.hpp), and gets only later ones. If the log has them no
     /// more, open() fails and changes nothing.
     const LogPrefix* preloaded = nullptr;
+    bool fetched = false;  // for open(): the page cache has only what was just read from the disk
 };
 
 /// What LogSegments::open() found while it read all records after `after`, in order.

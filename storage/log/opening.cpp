@@ -228,7 +228,7 @@ Result<void> LogSegments::Opening::build_first_segment() {
 Result<void> LogSegments::Opening::find_truncations() {
     for (const auto number : numbers_) {
         const auto file = ZABD_TRY(options_.files->open(log_->path_of(number)));
-        file->drop_cache();
+        if (!options_.fetched) file->drop_cache();
         const auto head = ZABD_TRY(read_segment_head(*file));
         const auto first = decode_batch_header(head, {options_.identity, number}, kBlockBytes);
         if (first && first->without_records()) truncations_.push_back({.segment = number, .up_to = first->before});
