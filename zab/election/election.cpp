@@ -514,6 +514,8 @@ std::string Election::why_no_leader(Instant now) const {
     const bool recovered = peer_timelines_.identity().unused || bootstrap_.restored_voter_waits();
     if (has_survivor && (!recovered || begun_.copy) && !membership_.has_quorum(able))
         text += " Only if a quorum has lost its data for good, run zabd recover on the best survivor.";
+    if (!begun_.earlier_data.empty() && bootstrap_.history_exists() && able.empty())
+        text += " If none has data, use zabd restore.";
     if (peer_timelines_.identity().unused && !membership_.votes(self_) && able.empty())
         text += " If only this observer has the recovered data, make it a voter in every zoo.cfg.";
     if (peer_timelines_.identity().unused && membership_.votes(self_))

@@ -106,7 +106,8 @@ std::string PeerTimelines::why_blocked() const {
     // A message without records may date from before the ensemble was founded, when each server had a key of its own.
     const auto other = std::ranges::find_if(heard, [&](const auto& entry) {
         const auto& received = entry.second.notification;
-        const bool only_supports = received.zabd && received.zabd->ensemble == 0 && server_id(received.leader) == self_;
+        const bool only_supports = received.zabd && received.zabd->ensemble == 0 &&
+                                   (server_id(received.leader) == self_ || received.zabd->branch.last == Zxid{});
         return received.zxid > 0 && !only_supports && foreign(entry.first);
     });
     if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";

@@ -287,7 +287,10 @@ void World::give_up_writes() {
     std::set<ServerId> intact;
     for (const auto* machine : members_)
         if (machine->stored().has_history && !machine->holds_copy()) intact.insert(machine->id());
-    const auto has_copied_history = [](const Machine* one) { return one->holds_copy() && one->stored().has_history; };
+    // Copies from before and after an earlier rollback have forked, so none of them is the newest.
+    const auto has_copied_history = [](const Machine* one) {
+        return one->holds_copy() && one->stored().has_history && !one->refusal().contains("has forked");
+    };
     if (zab::Membership(lines_.voters()).has_quorum(intact) ||
         (!has_archive_ && std::ranges::all_of(members_, has_copied_history)))
         violated("I-LIVE", "the members ask for a recovery that they do not need");
