@@ -76,6 +76,7 @@ zabd_sim_test(careless-forgotten-voter sim zabd-sim --careless --seed 1798939631
 zabd_sim_test(careless-quarantined-copies sim zabd-sim --careless --seed 10000091)
 zabd_sim_test(careless-no-survivor sim zabd-sim --careless --seed 1799397208329777)
 zabd_sim_test(careless-old-support sim zabd-sim --careless --seed 1799397207344869)
+zabd_sim_test(careless-empty-supporters sim zabd-sim --careless --seed 1799397857163331)
 zabd_sim_test(careless-long sim-long zabd-sim --careless --from 61 --seeds 2000)
 zabd_sim_test(changes sim zabd-sim --changes --seeds 30 --report)
 zabd_sim_test(changes-slips sim zabd-sim --changes --only slips --seeds 13)

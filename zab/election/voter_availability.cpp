@@ -60,8 +60,11 @@ bool VoterAvailability::unheard(Instant now, ServerId voter) const {
 
 std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
     const auto voters = voters_that([&](ServerId voter) {
-        return !unheard(now, voter) && heard_.with_data().contains(voter) &&
-               heard_.messages().at(voter).notification.zxid != -1;
+        if (unheard(now, voter) || !heard_.with_data().contains(voter)) return false;
+        const auto& said = heard_.messages().at(voter).notification;
+        const bool only_supports =
+            said.zabd && !said.zabd->established && said.zabd->branch.last == Zxid{} && server_id(said.leader) != voter;
+        return said.zxid != -1 && !only_supports;
     });
     return {voters.begin(), voters.end()};
 }
