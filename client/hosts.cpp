@@ -53,6 +53,16 @@ Result<Host> parse_host(std::string_view text) {
     return host;
 }
 
+/// As in a:2181/app,b:2181/app or a/app,b:2181. A comma alone may be a part of a node's name.
+bool names_server(std::string_view chroot) {
+    const auto comma = chroot.find(',');
+    if (comma == std::string_view::npos) return false;
+    const auto rest = chroot.substr(comma + 1);
+    const auto next = trimmed(rest.substr(0, rest.find_first_of(",/")), kBlanks);
+    return next.empty() || next.find_first_of(":.") != std::string_view::npos ||
+           rest.ends_with(chroot.substr(0, comma));
+}
+
 }  // namespace
 
 std::string text_of(const Host& host) { return host_port_text(host.name, host.port); }
@@ -73,6 +83,10 @@ Result<ConnectionString> ConnectionString::parse(std::string_view text) {
     if (parsed.chroot == "/") parsed.chroot.clear();
     if (parsed.chroot.ends_with('/') || parsed.chroot.find("//") != std::string::npos) {
         return failure(ErrorKind::kBadConfig, "connection string: " + parsed.chroot + " is not a valid path");
+    }
+    if (names_server(parsed.chroot)) {
+        return failure(ErrorKind::kBadConfig, "connection string: the chroot " + parsed.chroot +
+                                                  " names a server. Write the chroot once, after the last server");
     }
     for (auto rest = hosts; !rest.empty();) {
         const auto item = rest.substr(0, rest.find(','));

@@ -31,8 +31,10 @@ TEST_CASE("a connection string names servers and a chroot", "[client]") {
 }
 
 TEST_CASE("what is no connection string is refused with the part that is wrong", "[client]") {
-    const auto* text = GENERATE("", " ", ",", ":2181", ":", "a:0", "a:65536", "a:21x", "a: 2181", "a b:1", "::1",
-                                "fe80::1", "[::1", "[::1]2181", "[::1]:", "[]", "a/app/", "a//app", "/app");
+    const auto* text =
+        GENERATE("", " ", ",", ":2181", ":", "a:0", "a:65536", "a:21x", "a: 2181", "a b:1", "::1", "fe80::1", "[::1",
+                 "[::1]2181", "[::1]:", "[]", "a/app/", "a//app", "/app", "a:1/app,b:1/app", "a/app,b/app",
+                 "a/x/y, b/x/y,c/x/y", "a/app,b:2181", "a/app,10.0.0.2", "a/app,");
     CAPTURE(text);
     const auto parsed = ConnectionString::parse(text);
     REQUIRE(!parsed);
