@@ -37,6 +37,18 @@ bool is_later(std::string_view lease, std::string_view other) {
     return number(other) >= 0 && number(lease) > number(other);
 }
 
+/// Curator ignores what precedes kLeaseBase in a name.
+std::string lease_base(std::size_t leases_max) {
+    return "of" + std::to_string(leases_max) + "-" + std::string(kLeaseBase);
+}
+
+/// The leases of other libraries do not tell their limit.
+void check_same_limit(const std::string& lease, std::size_t leases_max, const std::string& path) {
+    const auto limit = lease.rfind("-of", lease.find(kLeaseBase));
+    if (limit != std::string::npos && !std::string_view(lease).substr(limit + 1).starts_with(lease_base(leases_max)))
+        fail(LockErrc::kLimitDiffers, path);
+}
+
 /// kazoo's semaphore has other paths than Curator's, so twins would exclude nobody.
 LockOptions without_twins(LockOptions options) {
     if (options.flavor == Flavor::kBoth) options.flavor = Flavor::kCurator;
@@ -70,6 +82,7 @@ asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline
     if (!lock) {
         // Curator's waiting client counts later leases too, so do not create one in vain.
         const auto leases = co_await list_leases();
+        for (const auto& lease : leases) check_same_limit(lease, leases_max_, leases_path_);
         if (leases.size() >= leases_max_) co_return std::nullopt;
         if (kazoo) lock = co_await lock_.win_until(Purpose::kLock, deadline_in(kReplyGrace));
         if (kazoo && !lock) co_return std::nullopt;
@@ -101,7 +114,7 @@ bool Semaphore::is_lease(std::string_view name) const {
 asio::awaitable<std::optional<OwnNode>> Semaphore::create_lease(Deadline deadline) {
     const bool kazoo = options_.flavor == Flavor::kKazoo;
     const auto mode = kazoo ? CreateMode::kEphemeral : CreateMode::kEphemeralSequential;
-    return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode, deadline);
+    return create_own(client_, leases_path_, kazoo ? "" : lease_base(leases_max_), options_, mode, deadline);
 }
 
 /// `lease` exists already, so that other clients count it.
@@ -113,6 +126,8 @@ asio::awaitable<bool> Semaphore::wait_for_lease(const OwnNode& lease, Deadline d
         const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
         if (error != Errc::kNoNode) throw_if(error, leases_path_);
         if (std::ranges::count(children.names, lease.name()) == 0) fail(LockErrc::kContenderGone, leases_path_);
+        for (const auto& name : children.names)
+            if (counts(name)) check_same_limit(name, leases_max_, leases_path_);
         if (std::cmp_less_equal(std::ranges::count_if(children.names, counts), leases_max_)) co_return true;
         const bool stale = co_await wait_until_stale(watch, deadline);
         if (!stale) co_return false;

@@ -4,7 +4,7 @@
 //     auto lease = co_await uploads.acquire();
 //
 // Format    <path>/locks is a lock that a client holds while it acquires a lease. The leases are
-//           <path>/leases/_c_<uuid>-lease-N. As for Curator's InterProcessSemaphoreV2. With Flavor::kKazoo the lock is
+//           <path>/leases/_c_<uuid>-of<N>-lease-<number>. As for Curator's InterProcessSemaphoreV2. With Flavor::kKazoo the lock is
 //           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore. No
 //           layout suits both, so Flavor::kBoth means Curator's.
 // Order     A lease is valid once fewer than N earlier leases exist. So the lock only keeps waiting clients in line,
@@ -14,8 +14,7 @@
 //
 // - A lease is a Grant. A later lease has a higher token.
 // - Only the contender that holds the lock watches the leases.
-// - All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's does
-//   not.
+// - A client whose N differs from that of a present lease gets kLimitDiffers. Curator's own leases do not tell theirs.
 #pragma once
 
 #include "recipes/lock_queue.hpp"

@@ -129,6 +129,22 @@ TEST_CASE("kazoo's layout tells when two disagree about the number of leases", "
     });
 }
 
+TEST_CASE("a semaphore's limit changes only while no lease is held", "[semaphore]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Semaphore one(client, "/semaphore", 1);
+        Semaphore ten(client, "/semaphore", 10);
+        auto lease = co_await one.acquire();
+        co_await expect(failure_of(ten.acquire()), LockErrc::kLimitDiffers);
+        co_await expect(failure_of(ten.try_acquire()), LockErrc::kLimitDiffers);
+        co_await until_children(client, "/semaphore/leases", 1);
+        co_await lease.release();
+        const auto later = co_await ten.acquire();
+        co_await expect(failure_of(one.try_acquire()), LockErrc::kLimitDiffers);
+    });
+}
+
 TEST_CASE("clients that try a semaphore at the same time get all its leases", "[semaphore]") {
     const auto clients = GENERATE(10, 15);
     const Site site;
