@@ -23,7 +23,7 @@ constexpr TreeCacheOptions kCacheOfMembers{
 
 PersistentEphemeral join_group(const client::Handle& client, std::string_view group, std::string_view id,
                                std::string data, client::AclList acl) {
-    return {client, child_of(group, id), std::move(data), Leftover::kReplace, std::move(acl)};
+    return {client, child_of(group, id), std::move(data), Leftover::kWait, std::move(acl)};
 }
 
 asio::awaitable<Group::Members> Group::members() { return across_sessions(&Group::read_members); }

@@ -16,7 +16,7 @@
 //           time.
 //
 // - A member's node is a PersistentEphemeral (persistent_ephemeral.hpp): it is created again after an expired session,
-//   and replaces a node that a former session of the same id has left. Only one living process may use an id.
+//   and waits while another session has the same id, such as that of a crashed predecessor.
 // - Group::next() returns the current members, and then the new list after members have joined, left, or come back in
 //   another session. If a present member changes its data, the next list has them, but only Follow::kData makes next()
 //   return for that. next() never misses the latest state, but may skip states in between.

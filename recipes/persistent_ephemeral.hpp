@@ -15,11 +15,10 @@
 // Use       It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
 //           close() deletes the node and waits until it is gone. The destructor does the same without waiting.
 //
-// If another session owns the node at `path`, this object assumes that it is left over from its own former session and
-// would vanish with it. So it replaces the node in one transaction; with Leftover::kWait it waits for the node's end
-// instead. It also waits if a successor has taken the path while this object's session was expired.
-// Objects of two clients must not use the same path: the one whose node is replaced while its session lives stops
-// with kNodeExists. So does an object that finds a node which is not ephemeral.
+// If another session owns the node at `path`, this object waits for the node's end, because that owner may be alive.
+// Leftover::kReplace replaces the node instead, unless a successor has taken the path while our session was expired.
+// An object whose node is replaced while its session lives stops with kNodeExists. So does an object that finds a node
+// which is not ephemeral.
 // Objects of one client share the node. It has the data that were given last, and stays until all of them are closed.
 #pragma once
 
@@ -39,7 +38,7 @@ enum class Leftover : std::uint8_t { kReplace, kWait };
 class PersistentEphemeral {
 public:
     PersistentEphemeral(const client::Handle& client, std::string path, std::string data = {},
-                        Leftover leftover = Leftover::kReplace, client::AclList acl = {});
+                        Leftover leftover = Leftover::kWait, client::AclList acl = {});
     PersistentEphemeral(PersistentEphemeral&&) noexcept;
     PersistentEphemeral& operator=(PersistentEphemeral&&) noexcept;
     ~PersistentEphemeral();

@@ -56,7 +56,7 @@ struct EphemeralNode::Impl : Owned<std::unique_ptr<PersistentEphemeral>> {
 EphemeralNode::EphemeralNode(const Client& client, std::string path, std::string data, const std::vector<Acl>& acl)
     : impl_(std::make_unique<Impl>(Access::origin(client), path, [&] {
           return PersistentEphemeral(Access::origin(client).handle, std::move(path), std::move(data),
-                                     recipes::Leftover::kReplace, inner_acl(acl));
+                                     recipes::Leftover::kWait, inner_acl(acl));
       })) {}
 
 EphemeralNode::EphemeralNode(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -111,14 +111,14 @@ TEST_CASE("data set while the connection is down are written afterwards", "[pers
     });
 }
 
-TEST_CASE("what a former session has left is replaced", "[persistent_ephemeral]") {
+TEST_CASE("what a former session has left is replaced on request", "[persistent_ephemeral]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto former = co_await site.connect();
         auto client = co_await site.connect();
         co_await former.ensure_path("/members");
         co_await former.create(kKeptPath, "of old", {.mode = CreateMode::kEphemeral});
-        PersistentEphemeral node(client, kKeptPath, "of now");
+        PersistentEphemeral node(client, kKeptPath, "of now", Leftover::kReplace);
         co_await node.established();
         co_await expect(own_data(client), "of now");
         co_await former.close();
@@ -127,7 +127,7 @@ TEST_CASE("what a former session has left is replaced", "[persistent_ephemeral]"
     });
 }
 
-TEST_CASE("what another session has may be waited for", "[persistent_ephemeral]") {
+TEST_CASE("what another session has is waited for", "[persistent_ephemeral]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto former = co_await site.connect();
@@ -135,10 +135,10 @@ TEST_CASE("what another session has may be waited for", "[persistent_ephemeral]"
         co_await former.ensure_path("/members");
         co_await former.create(kKeptPath, "of old", {.mode = CreateMode::kEphemeral});
         {
-            PersistentEphemeral gives_up(client, kKeptPath, "of now", Leftover::kWait);
+            PersistentEphemeral gives_up(client, kKeptPath, "of now");
             co_await until_idle(client);
         }
-        PersistentEphemeral node(client, kKeptPath, "of now", Leftover::kWait);
+        PersistentEphemeral node(client, kKeptPath, "of now");
         co_await until_idle(client);
         CHECK_FALSE(node.present());
         co_await expect(own_data(former), "of old");
@@ -167,14 +167,14 @@ TEST_CASE("a persistent ephemeral that is destroyed during its create spares ano
     });
 }
 
-TEST_CASE("of two that live at one path the first gives way, and says so", "[persistent_ephemeral]") {
+TEST_CASE("one whose node is replaced gives way, and says so", "[persistent_ephemeral]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto first = co_await site.connect();
         auto second = co_await site.connect();
         PersistentEphemeral older(first, kKeptPath, "older");
         co_await older.established();
-        PersistentEphemeral newer(second, kKeptPath, "newer");
+        PersistentEphemeral newer(second, kKeptPath, "newer", Leftover::kReplace);
         co_await newer.established();
         co_await eventually([&] { return older.failure() == Errc::kNodeExists; });
         co_await expect(failure_of_node(older), Errc::kNodeExists);
