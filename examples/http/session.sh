@@ -24,7 +24,7 @@ try() {
 }
 
 member_served() {
-    [[ $status == 000 || $status == 50[34] ]] || return 0
+    [[ $status == 000 || $status == 50[234] ]] || return 0
     member=$(((member + 1) % ${#members[@]}))
     return 1
 }
@@ -117,10 +117,10 @@ while_session_lives() {
 # await_answer PATH: asks for a grant, renews the session meanwhile, and sets status and answer. Fails if the renewals
 # turn to another member, or the wait is nearly over. The request stays open then, so the next one takes over its place.
 await_answer() {
-    local asked_member=$member repeat_at=$((SECONDS + 50)) pipe part reply='' code=0
+    local asked_member=$member repeat_at=$((SECONDS + 20)) pipe part reply='' code=0
     exec {pipe}< <(
         exec 2> /dev/null
-        try 65 POST "$1" "{\"wait_ms\": 60000, \"identifier\": \"$HOSTNAME:$$\"}" || true
+        try 30 POST "$1" "{\"wait_ms\": 25000, \"identifier\": \"$HOSTNAME:$$\"}" || true
         echo "$status $answer"
     )
     while ((code != 1)) && keep_session && ((member == asked_member && SECONDS < repeat_at)); do

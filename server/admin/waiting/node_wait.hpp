@@ -17,8 +17,9 @@
 
 namespace zabd::admin {
 
-/// Default and maximum of wait_ms. The default is below nginx's default read timeout of 60 s.
-inline constexpr std::int64_t kWaitMsDefault = 55'000;
+/// Default and maximum of wait_ms. The default is below the usual timeouts of proxies: 60 s in nginx, and 50 s or 30 s
+/// in the configurations that come with HAProxy.
+inline constexpr std::int64_t kWaitMsDefault = 25'000;
 inline constexpr std::int64_t kWaitMsMax = 3'600'000;
 
 enum class WaitsFor : std::uint8_t { kData, kDataAndChildren };
