@@ -6,6 +6,7 @@
 #include "client/random_id.hpp"
 #include "client/request_description.hpp"
 #include "client/typed_call.hpp"
+#include "wire/disposable.hpp"
 #include "wire/hidden_digests.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -230,8 +231,17 @@ public:
 
 private:
     [[nodiscard]] asio::awaitable<error_code> create(std::string path, AclList acl) const {
-        const CreateOptions options{.mode = path.size() > engine_->chroot().size() ? mode_ : CreateMode::kPersistent,
-                                    .acl = &acl};
+        CreateOptions options{.mode = path.size() > engine_->chroot().size() ? mode_ : CreateMode::kPersistent,
+                              .acl = &acl};
+        if (options.mode == kDisposable) {
+            options.mode = CreateMode::kPersistent;
+            Multi marked;
+            marked.create(path, {}, options);
+            for (int version = 0; version < wire::kDisposableVersion; ++version) marked.set(path, {});
+            const auto [error, results] =
+                co_await send_request<std::vector<MultiResult>>(engine_, maker_.multi(marked, {}));
+            if (error != Errc::kNoAuth) co_return error;
+        }
         const auto [error, created] = co_await send_request<Created>(engine_, maker_.create(path, {}, options));
         co_return error;
     }
@@ -273,7 +283,8 @@ asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path
     const auto [unknown, stat] = co_await send_request<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
     const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
     if (unknown && unknown != Errc::kNoAuth) fail(*engine, asked, unknown);
-    if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer) fail(*engine, asked, Errc::kBadArguments);
+    if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer && mode != kDisposable)
+        fail(*engine, asked, Errc::kBadArguments);
     if (stat) co_return;
     // Go up to the first ancestor that exists (the chroot's own nodes included), then down again. So the client sends
     // no request for higher nodes, which it may have no permission for.

@@ -19,6 +19,9 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
                                               const std::string& twin_name, std::string data,
                                               const CreateOptions& options, CreateMode twin_mode);
 
+/// For ensure_path(): the nodes are disposable (wire/disposable.hpp), or just persistent if their ACL lets us not write.
+inline constexpr auto kDisposable = static_cast<CreateMode>(-1);
+
 /// Whether the last node of a path gets the given ACL, or is a parent like those above it.
 enum class PathEnd : std::uint8_t { kNode, kParent };
 

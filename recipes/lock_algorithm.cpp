@@ -1,5 +1,6 @@
 #include "recipes/lock_algorithm.hpp"
 
+#include "client/composed.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/sequence_reset.hpp"
 
@@ -37,9 +38,11 @@ asio::awaitable<std::vector<Contender>> read_contenders(Handle client, std::stri
 }
 
 asio::awaitable<bool> enter_queue(Handle client, std::string path, LockOptions options, Deadline deadline,
-                                  CreateContender create, AwaitDeletion wait) {
-    // kazoo creates the path once and then expects it to stay, so it must not be a container.
-    const auto mode = options.flavor == Flavor::kKazoo ? CreateMode::kPersistent : CreateMode::kContainer;
+                                  CreateContender create, AwaitDeletion wait, Ancestors ancestors) {
+    // kazoo creates the path once and then expects it to stay.
+    const auto mode = options.flavor == Flavor::kKazoo ? CreateMode::kPersistent
+                      : options.container_parents      ? CreateMode::kContainer
+                                                       : client::kDisposable;
     SequenceReset reset(client, path, std::move(wait));
     for (;;) {
         bool missing = false;
@@ -47,11 +50,12 @@ asio::awaitable<bool> enter_queue(Handle client, std::string path, LockOptions o
             co_await create();
             co_return true;
         } catch (const boost::system::system_error& failure) {
-            missing = failure.code() == Errc::kNoNode;  // the server may delete an empty container at any time
+            missing = failure.code() == Errc::kNoNode;  // the server may delete an unused path at any time
             if (!missing && failure.code() != Errc::kBadArguments) throw;
         }
         if (missing) {
-            if (!options.container_parents) co_await ensure_parent(client, path, options.acl);
+            if (!options.container_parents && ancestors != Ancestors::kDisposable)
+                co_await ensure_parent(client, path, options.acl);
             co_await client.ensure_path(path, with_acl(options.acl, mode));
             continue;
         }

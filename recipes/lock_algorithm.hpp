@@ -17,11 +17,14 @@ boost::asio::awaitable<std::vector<Contender>> in_queue_order(client::Handle cli
                                                               std::vector<std::string> names);
 boost::asio::awaitable<std::vector<Contender>> read_contenders(client::Handle client, std::string path);
 
+enum class Ancestors : std::uint8_t { kAsInOptions, kDisposable };
+
 /// Calls `create` until it succeeds. If that throws because `path` is missing or its sequence counter is exhausted,
 /// creates `path` anew. False: `wait` timed out before the counter could be reset.
 using CreateContender = std::function<boost::asio::awaitable<void>()>;
 boost::asio::awaitable<bool> enter_queue(client::Handle client, std::string path, LockOptions options,
-                                         Deadline deadline, CreateContender create, AwaitDeletion wait);
+                                         Deadline deadline, CreateContender create, AwaitDeletion wait,
+                                         Ancestors ancestors = Ancestors::kAsInOptions);
 
 /// The contender's position when the queue was last read. The path of a node that does not exist is empty.
 struct QueuePlace {

@@ -1,8 +1,8 @@
 // The queue of contenders that locks, leader latches and leader selectors have in common.
 //
 // Format    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
-//           identifier as data. `path` is created as a container, which the server removes some time after its
-//           last contender; with kazoo's flavor it is a plain node.
+//           identifier as data. zabd removes a `path` that we have created some time after its last contender,
+//           unless somebody has written it. With kazoo's flavor, and on ZooKeeper, it stays.
 // Errors    Functions throw system_error with a LockErrc or an error of the client.
 // Rules     A waiting contender loses its place if its session expires or its node is deleted. It then queues again, at
 //           the end, and from then on retries after every retryable error. In three cases the call instead fails with
@@ -55,7 +55,7 @@ struct LockOptions {
     std::string identifier{};
     Flavor flavor = Flavor::kBoth;
     client::AclList acl{};  // of the nodes that it creates; empty: the client's default
-    /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
+    /// Creates the path and missing ancestors as containers, which the server deletes when they have no children, even
     /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
 };

@@ -1,6 +1,7 @@
 #include "znode/inventory.hpp"
 
 #include "base/assert.hpp"
+#include "znode/disposable.hpp"
 #include "znode/owner.hpp"
 #include "znode/sequence_counter.hpp"
 
@@ -11,7 +12,8 @@ namespace zabd::znode {
 
 namespace {
 
-bool is_container(const Node& node) { return kind_of(node.owner()) == Kind::kContainer; }
+/// Disposable nodes share the index of the containers.
+bool is_container(const Node& node) { return kind_of(node.owner()) == Kind::kContainer || is_disposable(node); }
 
 /// nullopt for nodes without a TTL, and for those with children.
 std::optional<Inventory::TtlDeadlines::key_type> deadline_key(const Node& node) {

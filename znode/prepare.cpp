@@ -1,6 +1,7 @@
 #include "znode/prepare.hpp"
 
 #include "base/assert.hpp"
+#include "wire/disposable.hpp"
 #include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
@@ -257,7 +258,10 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::PathRequest& request, s
     if (!node) return ErrorCode::kNoNode;
     if (node->child_count > 0) return ErrorCode::kNotEmpty;
     const auto kind = kind_of(node->owner);
-    const bool reapable = kind == Kind::kContainer || (kind == Kind::kTtl && ttl_over(*node));
+    const bool disposable =
+        kind == Kind::kPersistent && node->aversion == 0 &&
+        wire::has_disposable_mark(node->version, node->czxid, node->mzxid, static_cast<std::size_t>(node->data_bytes));
+    const bool reapable = kind == Kind::kContainer || disposable || (kind == Kind::kTtl && ttl_over(*node));
     if (!reapable) return ErrorCode::kBadVersion;
     put(wire::DeleteTxn{request.path}, body);
     overlay_.remove(request.path, std::move(*node));

@@ -1,6 +1,7 @@
 #include "znode/reaper.hpp"
 
 #include "base/assert.hpp"
+#include "znode/disposable.hpp"
 
 #include <utility>
 
@@ -58,7 +59,7 @@ void Reaper::look_for_containers(const Tree& tree, const Now& now) {
 }
 
 bool Reaper::due(const Node& container, WallTime wall) const {
-    if (container.child_count() > 0) return false;
+    if (container.child_count() > 0 || (is_disposable(container) && container.aversion() != 0)) return false;
     const Millis age{static_cast<std::int64_t>(wall) - container.mtime_ms()};
     return container.creations() != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "znode/digest.hpp"
+#include "znode/disposable.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 #include "znode/sequence_counter.hpp"
@@ -211,14 +212,22 @@ const Node& Tree::set_data(const DataChange& change) {
     Node& node = store_.at(slot);
     auto& details = details_of(node, change.path);
     const bool has_ttl = kind_of(details.owner) == Kind::kTtl;
-    if (has_ttl) inventory_.remove_deadline(node);
+    const bool may_change_mark =
+        is_disposable(node) ||
+        (change.zxid == node.czxid && change.version == wire::kDisposableVersion);  // of a disposable node
+    if (may_change_mark) inventory_.remove(node, change.path);
+    if (has_ttl && !may_change_mark) inventory_.remove_deadline(node);
     details.version = change.version;
     details.mzxid = change.zxid;
     details.mtime_ms = change.time_ms;
-    if (has_ttl) inventory_.add_deadline(node, slot);
     const auto bytes_before = node.data.size();
     node.data.assign(change.data);
-    inventory_.note_data(node, bytes_before);
+    if (may_change_mark) {
+        inventory_.add(node, slot, change.path);
+    } else {
+        if (has_ttl) inventory_.add_deadline(node, slot);
+        inventory_.note_data(node, bytes_before);
+    }
     store_.note_data(node, bytes_before);
     set_digest(details, compute_digest(node, change.path));
     return node;

@@ -66,9 +66,9 @@ enum class Errc {
     kTooManyRequests = -1003,  // above Options::requests_max or queued_bytes_max
     kMixedContenders = 1,      // clients of both Curator and kazoo use the lock, and ignore each other
     kContenderGone = 2,        // the session expired during the wait for a grant, or its node was deleted: see Lock
-    kLimitDiffers = 4,  // other clients give the semaphore another number of leases; seen with Flavor::kKazoo only
-    kFenced = 5,        // the write was refused, because its grant was lost
-    kOutOfRange = 100,  // a counter would overflow, or a tree exceeds the limits of its cache
+    kLimitDiffers = 4,         // other clients give the semaphore another number of leases
+    kFenced = 5,               // the write was refused, because its grant was lost
+    kOutOfRange = 100,         // a counter would overflow, or a tree exceeds the limits of its cache
 };
 
 /// what() names operation, path and cause.
@@ -357,7 +357,7 @@ struct LockOptions {
     std::string identifier{};  // what others see of this contender; empty: the host's name
     Flavor flavor = Flavor::kBoth;
     std::vector<Acl> acl{};  // of the nodes that it creates; empty: Options::default_acl
-    /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
+    /// Creates the path and missing ancestors as containers, which the server deletes when they have no children, even
     /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
 };
@@ -488,10 +488,10 @@ private:
 // --- presence and service discovery ----------------------------------------------------------------------------------
 
 /// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor
-/// deletes it in the background. It replaces an ephemeral node of another session, such as that of its crashed
-/// predecessor. An object whose node is replaced like that gives up: present() stays false, and set() fails with
-/// kNodeExists. It also gives up if an ACL or a quota refuses the new node. Options::on_background_error is told,
-/// and set() then throws that error. Objects of one client with the same path share the node: the latest data count.
+/// deletes it in the background. While another session has the node, such as that of a crashed predecessor, it waits.
+/// It gives up if another client replaces its node, or if an ACL or a quota refuses the new one. Then present() stays
+/// false, Options::on_background_error is told, and set() throws that error. Objects of one client with the same path
+/// share the node: the latest data count.
 ///
 /// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
 class EphemeralNode {

@@ -53,6 +53,11 @@ class Owner:
         assert answer.status in (200, 201), answer
         return answer.json()
 
+    def release(self, member: WithAdmin, path: str) -> None:
+        """For a holder without an identifier. A repeated request tells its token."""
+        token = self.done(member, "POST", path, {"wait_ms": 0})["fencing_token"]
+        assert self.done(member, "DELETE", f"{path}?token={token}")["released"]
+
     @contextlib.contextmanager
     def waiting(self, member: WithAdmin, path: str, source: str = "") -> Iterator[socket.socket]:
         """A POST whose caller hangs up at the end of the block."""

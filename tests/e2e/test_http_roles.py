@@ -82,7 +82,26 @@ def test_an_acl_protects_a_lock(server, kind):
     assert [[entry["id"] for entry in node["acl"]] for node in nodes] == 4 * [[digest("ann", "secret")]]
     assert refusal(ben.ask(server, "POST", lock)) == (403, "NoAuth")
     assert refusal(ben.ask(server, "DELETE", f"tree{grant['node']}?version=-1")) == (403, "NoAuth")
-    assert ann.done(server, "DELETE", lock)["released"]
+    ann.release(server, lock)
+
+
+def test_a_lock_with_an_acl_refuses_a_path_where_anybody_deletes(server):
+    ann = Owner(server, headers=basic("ann", "secret"))
+    ann.done(server, "POST", "tree/open-to-all")
+    assert refusal(ann.ask(server, "POST", "locks/open-to-all", {"acl": OWN})) == (409, "OpenPath")
+    assert children(server, "/open-to-all") == []
+
+
+@pytest.mark.parametrize("path_allows", ["cd", "cdr"], ids=["the queue", "the holder"])
+def test_a_contender_that_may_not_read_leaves_the_queue(server, path_allows):
+    ann, ben = (Owner(server, headers=basic(name, "secret")) for name in ("ann", "ben"))
+    path = f"unreadable-{path_allows}"
+    for_ben = {"scheme": "digest", "id": digest("ben", "secret"), "perms": path_allows}
+    ann.done(server, "POST", f"tree/{path}", {"acl": [*OWN, for_ben]})
+    grant = ann.done(server, "POST", f"locks/{path}", {"acl": OWN})
+    assert refusal(ben.ask(server, "POST", f"locks/{path}")) == (403, "NoAuth")
+    assert ann.done(server, "DELETE", f"locks/{path}?token={grant['token']}")["released"]
+    assert ann.done(server, "GET", f"tree/{path}")["children"]["items"] == []
 
 
 def test_parents_below_a_protected_node_are_protected(server):

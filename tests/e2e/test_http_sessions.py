@@ -181,7 +181,7 @@ def test_grants_follow_each_other_with_rising_tokens(members, zk, path, kind, na
     zk.sync(path)
     data, stat = zk.get(grant["node"])
     assert name in grant["node"] and (data, hex(stat.czxid), grant["session"]) == (b"first", grant["token"], first.id)
-    assert first.done(two, "POST", f"{kind}{path}") == grant
+    assert first.done(two, "POST", f"{kind}{path}", {"identifier": "first"}) == grant
     with second.waiting(three, f"{kind}{path}") as wait:
         await_queue(three, path, 2)
         second.done(one, "POST", "sessions/renew")
@@ -193,6 +193,31 @@ def test_grants_follow_each_other_with_rising_tokens(members, zk, path, kind, na
     for each, status in ((grant, 404), (later, 200)):
         fence = {"op": "check", "path": each["node"], "version": -1}
         assert one.http("POST", "/api/v1/multi", body={"operations": [fence]}).status == status
+
+
+def test_each_worker_of_a_session_is_a_contender_of_its_own(members, path):
+    one, two, _ = members
+    owner, lock = Owner(one), f"locks{path}"
+    for holder in ({"identifier": "a"}, {"identifier": "127.0.0.1"}, {}):
+        grant = owner.done(one, "POST", lock, holder)
+        for other in ({"identifier": "a"}, {"identifier": "b"}, {}):
+            answer = owner.ask(two, "POST", lock, {**other, "wait_ms": 0})
+            assert answer.json() == grant if other == holder else refusal(answer) == (409, "NotGranted")
+        assert owner.done(two, "DELETE", f"{lock}?token={grant['fencing_token']}")["released"]
+        assert children(two, path) == []
+
+
+def test_a_release_without_a_token_ends_only_a_wait(members, path):
+    one = members[0]
+    owner, lock = Owner(one), f"locks{path}"
+    held = owner.done(one, "POST", lock, {"identifier": "holder"})["node"]
+    assert refusal(owner.ask(one, "DELETE", f"{lock}?identifier=holder")) == (409, "TokenNeeded")
+    with owner.waiting(one, lock) as wait:
+        await_queue(one, path, 2)
+        assert not owner.done(one, "DELETE", f"{lock}?identifier=another")["released"]
+        assert owner.done(one, "DELETE", lock)["released"]
+        assert refusal(answer_on(wait)) == (409, "ContenderGone")
+    assert children(one, path) == [held]
 
 
 def test_a_fencing_token_is_the_czxid_in_decimal(members, path):
@@ -249,7 +274,7 @@ def test_kazoo_and_a_holder_over_http_exclude_each_other(members, zk, path):
         assert len(children(one, path)) == 1
     owner.done(one, "POST", f"locks{path}")
     assert not lock.acquire(blocking=False)
-    owner.done(one, "DELETE", f"locks{path}")
+    owner.release(one, f"locks{path}")
     assert lock.acquire(blocking=False)
     lock.release()
 
@@ -268,7 +293,7 @@ def test_a_twin_suits_the_library_that_is_ahead(members, zk, path, ahead, twin_e
         eventually(fits)
         zk.delete(first)
         assert answer_on(waiting).status == 200
-    owner.done(members[0], "DELETE", f"locks{path}")
+    owner.release(members[0], f"locks{path}")
     assert not children(members[0], path)
 
 
@@ -307,7 +332,7 @@ def contend_with(command, members, zk, path, kind):
             own = zk.create(f"{base}/inside/w-", ephemeral=True, sequence=True)
             assert len(zk.get_children(f"{base}/inside")) == 1
             zk.delete(own)
-            owner.done(member, "DELETE", asked)
+            owner.release(member, asked)
     finally:
         owner.done(members[0], "POST", "sessions/close")
         recipe_servers.check_contenders([other], TURNS)

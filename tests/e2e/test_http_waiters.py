@@ -52,7 +52,7 @@ def test_hundreds_of_callers_wait_for_a_lock_and_get_it_in_turn(server):
         queue = server.get("/api/v1/tree/lock?limit=1000")[1]["children"]["items"]
         holder = owners[0]
         for session in list(dict.fromkeys(node["session"] for node in queue))[1:]:
-            holder.done(server, "DELETE", "locks/lock")
+            holder.release(server, "locks/lock")
             holder, wait = by_session.pop(session)
             assert answer_on(wait).json()["session"] == session
         assert not by_session

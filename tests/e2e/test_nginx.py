@@ -53,7 +53,7 @@ def test_a_waiter_that_hangs_up_leaves_the_queue_and_the_next_gets_the_lock(prox
     with concurrent.futures.ThreadPoolExecutor() as pool:
         grant = pool.submit(Owner(proxy).done, proxy, "POST", "locks/lock", {"wait_ms": LONG_MS})
         eventually(lambda: len(children(proxy, "/lock")) == 2)
-        holder.done(proxy, "DELETE", "locks/lock")
+        holder.release(proxy, "locks/lock")
         assert [grant.result()["node"]] == children(proxy, "/lock")
 
 

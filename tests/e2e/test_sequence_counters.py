@@ -93,13 +93,13 @@ def test_http_contenders_reset_the_counter_once_the_queue_is_empty(tmp_path, rou
         assert refusal(one.ask(server, "POST", route, {"wait_ms": 0})) == (409, "NotGranted")
         with one.waiting(server, route) as first, other.waiting(server, route) as second:
             eventually(lambda: metric(server, 'zabd_limit_hits_total{limit="sequence_counter"}') == 6)      # two each
-            holder.done(server, "DELETE", route)
+            holder.done(server, "DELETE", f"{route}?token={tokens[0]}")
             eventually(lambda: len(children(server, "/a")) == 2)
             waits = {int(one.id, 16): (one, first), int(other.id, 16): (other, second)}
             for node in children(server, "/a"):
                 owner, connection = waits[zk.exists(node).ephemeralOwner]
                 tokens.append(answer_on(connection).json()["token"])
-                owner.done(server, "DELETE", route)
+                owner.done(server, "DELETE", f"{route}?token={tokens[-1]}")
         assert int(tokens[0], 16) < int(tokens[1], 16) < int(tokens[2], 16)
         assert (zk.get("/a")[0], zk.get_acls("/a")[0]) == (b"kept", acl)
 

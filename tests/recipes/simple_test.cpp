@@ -48,7 +48,7 @@ TEST_CASE("simple: a mistake in the settings is reported without waiting", "[sim
 TEST_CASE("simple: the longest time is no time that has passed", "[simple]") {
     const Site site;
     Client client(site.connection_string(), {Millis::max(), Millis::max(), Millis::max()});
-    client.create("/lock");  // else it is a container, which the server may remove once it is empty
+    client.create("/lock");  // else the server may remove it once it is empty
     Lock(client, "/lock").acquire(Millis::max()).value().release();
     CHECK(client.children("/lock").empty());
 }

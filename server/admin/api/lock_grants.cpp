@@ -1,6 +1,7 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request attaches its session only to enter the queue. It
 // reads the queue through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "base/number.hpp"
+#include "client/as_value.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
@@ -66,22 +67,39 @@ wire::AclList lock_acl(Body& body, const Caller& caller) {
 /// Runs recipes/lock_algorithm.hpp for one request.
 class GrantRequest {
 public:
-    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, recipes::LockOptions options)
+    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, Worker worker,
+                 recipes::LockOptions options)
         : services_(services),
           call_(call),
           path_(queue_path_of(call)),
           purpose_(purpose),
+          worker_(std::move(worker)),
           options_(std::move(options)) {}
 
     /// If this throws, the node stays, so a retry keeps its position in the queue.
     asio::awaitable<http::Response> answer(recipes::Deadline deadline) {
+        try {
+            co_return co_await contend(deadline);
+        } catch (const boost::system::system_error& failure) {
+            if (failure.code() != client::Errc::kNoAuth || !claim_) throw;
+        }
+        co_await attach();
+        co_await claim_->leave(*owner_, is_behind_);
+        co_return error_reply(403, "NoAuth",
+                              path_ + ": the caller may not read the queue, or the contender before its own");
+    }
+
+private:
+    asio::awaitable<http::Response> contend(recipes::Deadline deadline) {
         using State = recipes::QueuePlace::State;
         const recipes::CreateContender create = std::bind_front(&GrantRequest::claim, this);
         const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
-        const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait);
+        co_await check_path_protects(*shared);
+        const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait,
+                                                           recipes::Ancestors::kDisposable);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
         for (;;) {
             const auto place = co_await recipes::await_turn(*shared, claim_->node(), deadline, replace, wait);
@@ -96,7 +114,17 @@ public:
         }
     }
 
-private:
+    /// The ACL of the path decides who may delete a contender.
+    asio::awaitable<void> check_path_protects(client::Handle shared) const {
+        const auto anybody_deletes = [](const wire::AclList& acl) { return znode::allowed(acl, wire::kDelete, {}); };
+        if (options_.acl.empty() || anybody_deletes(options_.acl)) co_return;
+        const auto [error, found] = co_await shared.get_acl(path_, client::kAsValue);
+        if (!error && anybody_deletes(found.acl))
+            throw RequestFailed{error_reply(
+                409, "OpenPath",
+                path_ + ": its ACL lets anybody delete the holder, despite acl. Protect it, or use another path")};
+    }
+
     asio::awaitable<void> attach() {
         if (owner_) co_return;
         owner_ = co_await services_.sessions.attach(call_);
@@ -105,7 +133,7 @@ private:
 
     asio::awaitable<void> claim() {
         co_await attach();
-        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, options_);
+        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, worker_, options_);
     }
 
     asio::awaitable<void> replace_twin(std::string former, std::string twin) {
@@ -135,10 +163,8 @@ private:
             limit_reached_ = outcome == kRefused;
             if (outcome != kLookAgain) co_return false;
             const auto change = co_await ask(services_.queries, last_change);
-            if (!change && change.error() != wire::ErrorCode::kNoNode)
-                throw RequestFailed{error_reply(403, "NoAuth",
-                                                paths.front() + ": the caller may not read this contender. Release the "
-                                                                "lock, or the session stays in the queue")};
+            is_behind_ = !change && change.error() != wire::ErrorCode::kNoNode;
+            if (is_behind_) recipes::fail(client::Errc::kNoAuth);
             if (!change || *change != seen.value_or(*change)) co_return true;
             seen = *change;
         }
@@ -170,21 +196,23 @@ private:
     const Call& call_;
     std::string path_;
     recipes::Purpose purpose_;
+    Worker worker_;
     recipes::LockOptions options_;
     std::shared_ptr<client::Client> owner_;  // the attached session; released before each wait
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
     NodeWait wait_{services_, call_.request, http::Capacity::Use::kWaitingLock};
     bool limit_reached_ = false;
+    bool is_behind_ = false;  // a contender that the caller may not read
 };
 
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
-    GrantRequest request(services, call, election ? recipes::Purpose::kLatch : recipes::Purpose::kLock,
-                         {.identifier = body.text("identifier").value_or(call.request.remote_address),
-                          .acl = lock_acl(body, call.caller),
-                          .container_parents = true});
+    const Worker worker = body.text("identifier");
+    GrantRequest request(
+        services, call, election ? recipes::Purpose::kLatch : recipes::Purpose::kLock, worker,
+        {.identifier = worker.value_or(call.request.remote_address), .acl = lock_acl(body, call.caller)});
     const client::Millis wait_max{body.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     body.finish();
     try {
@@ -200,10 +228,22 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto decimal = parse_number<std::uint64_t>(parameters.text("token").value_or(""));
     const auto token = decimal ? Zxid{*decimal} : parameters.zxid("token");
+    const Worker worker(parameters.text("identifier"));
     parameters.finish();
     const auto owner = co_await services.sessions.attach(call);
     try {
-        const bool released = co_await release_lock(*owner, path, token);
+        bool released = false;
+        if (token) {
+            released = co_await release_lock(*owner, path, *token);
+        } else {
+            const auto ended = co_await end_wait(*owner, path, worker);
+            if (ended == WaitEnded::kHolds)
+                co_return error_reply(409, "TokenNeeded",
+                                      path +
+                                          ": is granted to this session. To release it, add ?token= with its "
+                                          "fencing_token, which a repeated POST tells");
+            released = ended == WaitEnded::kYes;
+        }
         const json answer{{"path", path}, {"released", released}};
         co_return json_reply(answer);
     } catch (const boost::system::system_error& failure) {

@@ -8,6 +8,7 @@
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
+#include <zlib.h>
 
 #include <vector>
 
@@ -53,6 +54,32 @@ asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner
     co_return nodes;
 }
 
+constexpr std::string_view kNamedMark = "-0000-0";  // no random UUID has version 0
+
+/// With which the uuid of the worker's nodes begins.
+std::string tag_of(const std::string& name) {
+    return fmt::format("{:08x}{}", ::crc32_z(0, reinterpret_cast<const Bytef*>(name.data()), name.size()), kNamedMark);
+}
+
+/// An earlier release has not tagged its nodes, so there the data decide.
+asio::awaitable<std::vector<ContenderNodes>> contenders_of(client::Handle owner, std::string path, Worker worker) {
+    constexpr std::size_t kUuidAt = 3, kMarkAt = 8;
+    const auto all = co_await own_contenders(owner, path);
+    std::vector<ContenderNodes> own;
+    for (const auto& nodes : all) {
+        const auto name = znode::base_name(nodes.contender);
+        const bool is_named = name.find(kNamedMark) == kUuidAt + kMarkAt;
+        if (is_named && !(worker && name.substr(kUuidAt).starts_with(tag_of(*worker)))) continue;
+        if (worker) {
+            const auto [error, node] = co_await owner.get(nodes.contender, kAsValue);
+            if (error != client::Errc::kNoNode) recipes::throw_if(error);
+            if (error || node.data != *worker) continue;
+        }
+        own.push_back(nodes);
+    }
+    co_return own;
+}
+
 client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
     multi.remove(nodes.contender);
     return nodes.twin.empty() ? multi : multi.remove(nodes.twin);
@@ -61,9 +88,11 @@ client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
 /// Returns the new contender's path, or an empty one if the reply was lost. Handle::create_twins() is unsuitable: after
 /// a failure it deletes the node in the background, when a retry may already hold the lock with it.
 asio::awaitable<std::string> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                              recipes::LockOptions options) {
+                                              Worker worker, recipes::LockOptions options) {
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
+    guid[14] = '4';
+    if (const auto tag = worker ? tag_of(*worker) : ""; !tag.empty()) guid.replace(0, tag.size(), tag);
     const auto name = [&](std::string_view prefix, std::string_view base) {
         return fmt::format("{}/{}_c_{}-{}", path, prefix, guid, base);
     };
@@ -94,12 +123,12 @@ asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner
 }  // namespace
 
 asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                            recipes::LockOptions options) {
+                                            Worker worker, recipes::LockOptions options) {
     std::string created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
-        const auto own = co_await own_contenders(owner, path);
+        const auto own = co_await contenders_of(owner, path, worker);
         if (own.empty()) {
-            created = co_await create_contender(owner, path, purpose, options);
+            created = co_await create_contender(owner, path, purpose, worker, options);
         } else if (own.size() > 1) {
             // Requests at two members have each created one. The later node cannot be granted while the first exists.
             client::Multi removal;
@@ -127,14 +156,39 @@ asio::awaitable<bool> LockClaim::withdraw(client::Handle client, recipes::QueueP
     co_return !error;
 }
 
-asio::awaitable<bool> release_lock(client::Handle owner, std::string path, std::optional<Zxid> token) {
+asio::awaitable<void> LockClaim::leave(client::Handle owner, bool is_behind) const {
+    const auto stat = co_await owner.exists(node());
+    if (stat && stat->aversion == aversion_ && (aversion_ == 0 || is_behind))
+        co_await release_lock(owner, std::string(znode::parent_path(node())), stat->czxid);
+}
+
+asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Worker worker) {
+    auto outcome = WaitEnded::kNoNode;
+    for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
+        const auto own = co_await contenders_of(owner, path, worker);
+        if (own.empty()) co_return outcome;
+        const auto queue = co_await recipes::read_contenders(owner, path);
+        const auto index = recipes::place_of(queue, znode::base_name(own.back().contender));
+        if (!index) continue;
+        const auto* blocker = recipes::blocker_of(queue, *index);
+        if (blocker == nullptr) co_return WaitEnded::kHolds;
+        outcome = WaitEnded::kYes;
+        client::Multi removal;
+        add_removal(removal.check(recipes::child_of(path, blocker->name)), own.back());
+        const auto [error, results] = co_await owner.multi(removal, kAsValue);
+        throw_unless_raced(error);
+    }
+    recipes::fail(client::Errc::kConnectionLoss);
+}
+
+asio::awaitable<bool> release_lock(client::Handle owner, std::string path, Zxid token) {
     bool found = false;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await own_contenders(owner, path);
         client::Multi removal;
         for (const auto& nodes : own) {
             const auto stat = co_await owner.exists(nodes.contender);
-            if (stat && stat->czxid == token.value_or(stat->czxid)) add_removal(removal, nodes);
+            if (stat && stat->czxid == token) add_removal(removal, nodes);
         }
         if (removal.empty()) co_return found;
         found = true;

@@ -1,7 +1,8 @@
 // One HTTP request's claim on its session's node in the queue of a lock or an election.
 //
-// Format    The layout is that of recipes/lock_queue.hpp with twins. A session has one contender per queue. It is found
-//           among the session's ephemerals, so a retry needs no state from the first request, and no name occurs twice.
+// Format    The layout is that of recipes/lock_queue.hpp with twins. Each *worker* of a session has one contender per
+//           queue. It is found among the session's ephemerals, so a retry needs no state from the first request, and no
+//           name occurs twice. A named worker is the data of its node, whose uuid begins with a hash of that name.
 // Errors    Failures are thrown as boost::system::system_error, with the client's codes. The node may stay then.
 //
 // - enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
@@ -24,14 +25,19 @@
 
 namespace zabd::admin {
 
+/// The identifier that a caller has given. nullopt: none.
+using Worker = std::optional<std::string>;
+
 class LockClaim {
 public:
-    /// Finds the session's node, or creates it with the identifier and ACL of `options`. For recipes::enter_queue().
+    /// Finds the worker's node, or creates it with the identifier and ACL of `options`. For recipes::enter_queue().
     [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
-                                                                 recipes::Purpose purpose,
+                                                                 recipes::Purpose purpose, Worker worker,
                                                                  recipes::LockOptions options);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
     [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, recipes::QueuePlace place) const;
+    /// For a caller that may not read the queue. Deletes the node, unless an earlier request may have been granted it.
+    [[nodiscard]] boost::asio::awaitable<void> leave(client::Handle owner, bool is_behind) const;
 
     [[nodiscard]] const std::string& node() const { return node_; }
 
@@ -42,9 +48,11 @@ private:
     std::int32_t aversion_;
 };
 
-/// Deletes the session's node, whether it holds or waits. With `token`, only if that is the node's fencing token.
-/// Returns false if there was no such node.
-[[nodiscard]] boost::asio::awaitable<bool> release_lock(client::Handle owner, std::string path,
-                                                        std::optional<Zxid> token);
+/// Deletes the session's node that has this fencing token. Returns false if there was none.
+[[nodiscard]] boost::asio::awaitable<bool> release_lock(client::Handle owner, std::string path, Zxid token);
+
+enum class WaitEnded : std::uint8_t { kYes, kNoNode, kHolds };
+/// Deletes the worker's node, unless it is first: a late request must not release a later grant.
+[[nodiscard]] boost::asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Worker worker);
 
 }  // namespace zabd::admin
