@@ -231,6 +231,7 @@ def test_files_are_rotated_and_searched(tmp_path):
         files = {file.name: file.stat().st_size for file in (tmp_path / "who").iterdir()}
         assert set(files) == {"did.log", "did.1.log", "did.2.log"}
         assert max(files.values()) <= 1 << 20
+        assert {file.stat().st_mode & 0o777 for file in (tmp_path / "who").iterdir()} == {0o600}
         count, cursor = 0, ""
         while True:
             page = server.get(f"/api/v1/audit?path=/rotated&limit=100{cursor}")[1]
@@ -240,6 +241,29 @@ def test_files_are_rotated_and_searched(tmp_path):
             cursor = f"&cursor={page['next']}"
         assert count == sum(file.read_text().count('"path":"/rotated') for file in (tmp_path / "who").iterdir())
         assert count > 500
+
+
+def test_the_files_are_private(tmp_path):
+    def modes():
+        return {file.name: file.stat().st_mode & 0o777 for file in server.data_dir.glob("audit*.log")}
+
+    def rotate():
+        file = server.data_dir / "audit.log"
+        file.rename(server.data_dir / "audit.1.log")
+        server.process.send_signal(signal.SIGHUP)
+        eventually(file.exists)
+
+    with audited_server(tmp_path) as server:
+        assert modes() == {"audit.log": 0o600}
+        rotate()
+        assert modes() == {"audit.log": 0o600, "audit.1.log": 0o600}
+        for name in modes():
+            (server.data_dir / name).chmod(0o644)       # as an earlier release has left them
+        server.restart()
+        assert modes() == {"audit.log": 0o600, "audit.1.log": 0o600}
+        (server.data_dir / "audit.log").chmod(0o640)    # for a log shipper
+        rotate()
+        eventually(lambda: modes() == {"audit.log": 0o640, "audit.1.log": 0o640}, modes)
 
 
 def test_it_goes_on_after_a_restart_and_after_a_kill(tmp_path):

@@ -104,6 +104,26 @@ std::filesystem::path rotated_name(const std::filesystem::path& file, std::size_
     return file.parent_path() / fmt::format("{}.{}{}", file.stem().string(), index, file.extension().string());
 }
 
+/// Takes a file from all other users if everybody has access. Access for a group alone is the operator's choice.
+void close_to_others(const std::filesystem::path& file) {
+    struct stat found{};
+    if (::stat(file.c_str(), &found) == 0 && S_ISREG(found.st_mode) && (found.st_mode & S_IRWXO) != 0)
+        ::chmod(file.c_str(), found.st_mode & S_IRWXU);
+}
+
+/// spdlog would create the file as the umask says. A group that may read the last rotated file may read this one too.
+/// Errors are left to spdlog, which opens the file next.
+void create_privately(const std::filesystem::path& file) {
+    std::error_code ignored;
+    if (file.has_parent_path()) std::filesystem::create_directories(file.parent_path(), ignored);
+    const Descriptor created(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    if (!created.valid()) return;
+    struct stat last{};
+    if (::stat(rotated_name(file, 1).c_str(), &last) == 0 && (last.st_mode & (S_IRGRP | S_IRWXO)) == S_IRGRP &&
+        ::fchown(created.get(), ::geteuid(), last.st_gid) == 0)
+        ::fchmod(created.get(), S_IRUSR | S_IWUSR | S_IRGRP);
+}
+
 /// The log files, newest first. A file that is rotated meanwhile may be found twice, so inodes are compared.
 std::vector<File> open_files(const server::AuditConfig& config) {
     std::vector<File> files;
@@ -268,7 +288,10 @@ private:
 };
 
 void AuditLog::Writer::open() {
-    sink_ = std::make_unique<Sink>(config_.file.string(), config_.file_bytes_max, config_.files_max);
+    spdlog::file_event_handlers handlers;
+    handlers.before_open = [](const spdlog::filename_t& file) { create_privately(file); };
+    handlers.after_open = [this](const spdlog::filename_t&, std::FILE*) { close_to_others(config_.file); };
+    sink_ = std::make_unique<Sink>(config_.file.string(), config_.file_bytes_max, config_.files_max, false, handlers);
     sink_->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
     lines_ = ends_in_partial_line(config_.file) ? "\n" : "";
 }
@@ -279,6 +302,7 @@ AuditLog::Writer::Writer(const server::AuditConfig& config) : config_(config) {
 
 void AuditLog::Writer::open_first() {
     const FileCall call(config_.file);
+    for (std::size_t index = 1; index <= config_.files_max; ++index) close_to_others(rotated_name(config_.file, index));
     try {
         open();
     } catch (const spdlog::spdlog_ex& error) {
