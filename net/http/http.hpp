@@ -149,6 +149,8 @@ public:
     /// Instead of listen(): takes what another process has released, and is paused.
     Result<void> inherit(net::HandedPort port);
     [[nodiscard]] std::uint16_t port() const;
+    /// The IP addresses that its sockets are bound to.
+    [[nodiscard]] const std::vector<std::string>& addresses() const;
     /// Null without TLS.
     [[nodiscard]] const tls::Endpoint* tls() const;
 

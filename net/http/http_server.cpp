@@ -35,6 +35,10 @@ struct Server::Impl {
         return {};
     }
 
+    void note_addresses(const net::ListeningSockets& listening) {
+        for (const auto& socket : listening) addresses.push_back(net::local_end_of(socket).address);
+    }
+
     void accept_from(net::ListeningSockets listening) {
         listener = net::Listener::adopt(io, std::move(listening), kBacklog,
                                         [this](const auto& one) { serve(one, Connection::Arrival::kNew); });
@@ -71,6 +75,7 @@ struct Server::Impl {
     std::unique_ptr<tls::Endpoint> tls;
     std::unique_ptr<net::Listener> listener;
     std::uint16_t port = 0;
+    std::vector<std::string> addresses;
     net::HandedPort parked;  // while paused
 };
 
@@ -82,6 +87,7 @@ Server::~Server() { stop(); }
 Result<void> Server::listen(const std::string& address, std::uint16_t port) {
     ZABD_TRY(impl_->open_tls());
     auto listening = ZABD_TRY(net::listen_on(address, port, kBacklog));
+    impl_->note_addresses(listening);
     impl_->accept_from(std::move(listening));
     return {};
 }
@@ -89,12 +95,15 @@ Result<void> Server::listen(const std::string& address, std::uint16_t port) {
 Result<void> Server::inherit(net::HandedPort port) {
     ZABD_TRY(impl_->open_tls());
     impl_->port = net::local_end_of(port.listening.at(0)).port;
+    impl_->note_addresses(port.listening);
     impl_->parked = std::move(port);
     impl_->set_paused(true);
     return {};
 }
 
 std::uint16_t Server::port() const { return impl_->port; }
+
+const std::vector<std::string>& Server::addresses() const { return impl_->addresses; }
 
 const tls::Endpoint* Server::tls() const { return impl_->tls.get(); }
 

@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
+#include "base/system/descriptor.hpp"
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "client/background.hpp"
@@ -22,15 +23,17 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/write.hpp>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <limits>
 #include <optional>
 #include <sstream>
@@ -51,46 +54,87 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
             fmt::format("{}://{}: {}", endpoint.tls ? "https" : "http", text_of(endpoint.host), for_terminal(why))};
 }
 
-/// Finds the operator token of a server that this user runs without a configuration file (ops/local_token.hpp).
-/// `ip_address` is the peer address of the HTTP connection. Returns an empty string for any other server. Blocks for at
-/// most the endpoint's timeout.
-std::string local_token(const HttpEndpoint& endpoint, const std::string& ip_address) {
+struct TokenAnnouncement {
+    std::string text;
+    uid_t user = 0;  // of the process that has sent it
+};
+
+/// Blocks for at most the endpoint's timeout.
+std::optional<TokenAnnouncement> announcement_at(const HttpEndpoint& endpoint, const std::string& bound_address) {
     using Local = boost::asio::local::stream_protocol;
     Local::iostream link;
     link.expires_after(endpoint.timeout);
-    link.connect(Local::endpoint('\0' + ops::local_token_socket(ip_address, endpoint.host.port)));
+    link.connect(Local::endpoint('\0' + ops::local_token_socket(bound_address, endpoint.host.port)));
     ucred peer{};
     socklen_t size = sizeof peer;
-    if (!link || ::getsockopt(link.socket().native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
-        peer.uid != ::geteuid())
-        return {};
+    if (!link || ::getsockopt(link.socket().native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+        return std::nullopt;
+    std::string text(2 * PATH_MAX, '\0');
+    link.read(text.data(), std::ssize(text));
+    text.resize(static_cast<std::size_t>(link.gcount()));
+    return TokenAnnouncement{std::move(text), peer.uid};
+}
 
-    std::string answer;
-    std::getline(link, answer, '\0');
-    std::string_view directory = answer;
-    const auto client_port = take_number_before<std::uint16_t>(' ', directory);
-    // If the named server is down or behind a tunnel, another one may have its HTTP port here.
-    if (!client_port || (endpoint.client_port && endpoint.client_port != client_port)) return {};
+/// That of the server at the other end of the connection, if it runs on this machine.
+std::optional<TokenAnnouncement> announcement_for(const HttpEndpoint& endpoint, const asio::ip::address& own,
+                                                  const asio::ip::address& server) {
+    if (!server.is_loopback() && server != own) return std::nullopt;
+    auto found = announcement_at(endpoint, server.to_string());
+    if (!found && server.is_v4()) found = announcement_at(endpoint, "0.0.0.0");
+    return found ? found : announcement_at(endpoint, "::");
+}
+
+/// The file's first token. Empty if the user who has named the file may not be entitled to it.
+std::string token_in(const std::filesystem::path& file, uid_t named_by) {
+    constexpr std::size_t kFileBytesMax = 2048;
+    const auto is_trusted = [named_by](const struct stat& found) {
+        return S_ISREG(found.st_mode) && (named_by == ::geteuid() || named_by == found.st_uid);
+    };
+    struct stat found{};
+    if (::stat(file.c_str(), &found) != 0 || !is_trusted(found)) return {};
+    const Descriptor opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    if (::fstat(opened.get(), &found) != 0 || !is_trusted(found)) return {};  // it may have been replaced meanwhile
+    std::string text(kFileBytesMax, '\0');
+    text.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(opened.get(), text.data(), text.size()), 0)));
     std::string token;
-    std::ifstream(storage::Layout(directory).file(storage::SideFile::kOperatorToken)) >> token;
+    std::istringstream(text) >> token;
     return token;
 }
 
+/// The operator token that a server on this machine has announced (ops/local_token.hpp), or an empty string.
+std::string local_token(const HttpEndpoint& endpoint, const TokenAnnouncement& announced, bool has_credentials) {
+    std::string_view rest = announced.text;
+    const bool configured = rest.starts_with(ops::kConfiguredServer);
+    if (configured && has_credentials) return {};  // they may have identities for ACLs, or deliberately a lesser role
+    if (configured) rest.remove_prefix(ops::kConfiguredServer.size());
+    const auto port = take_number_before<std::uint16_t>(' ', rest);
+    const auto secure_port = configured ? take_number_before<std::uint16_t>(' ', rest) : port;
+    // If the named server is down or behind a tunnel, another one may have its HTTP port here.
+    if (!port || (endpoint.client_port && endpoint.client_port != port && endpoint.client_port != secure_port))
+        return {};
+    return token_in(configured ? rest : storage::Layout(rest).file(storage::SideFile::kOperatorToken), announced.user);
+}
+
+/// The value of the header Authorization. Empty: there are no credentials.
+std::string authorization_for(const HttpEndpoint& endpoint, const std::optional<TokenAnnouncement>& announced) {
+    const char* token = std::getenv(kTokenVariable);
+    const char* user = std::getenv(kUserVariable);
+    const bool given = (token != nullptr && *token != '\0') || user != nullptr;
+    if (const auto local = announced ? local_token(endpoint, *announced, given) : ""; !local.empty())
+        return "Bearer " + local;
+    if (token != nullptr) return "Bearer " + std::string(token, std::strcspn(token, "\r\n"));
+    return user != nullptr ? "Basic " + base64_of(user) : "";
+}
+
 /// HTTP/1.0, so that the server closes the connection after its answer.
-std::string request_for(const HttpEndpoint& endpoint, const std::string& ip_address, const std::string& target) {
+std::string request_for(const HttpEndpoint& endpoint, const std::string& authorization, const std::string& target) {
     http::request<http::empty_body> request(http::string_to_verb(endpoint.method), endpoint.prefix + target, 10);
     request.set(http::field::host, text_of(endpoint.host));
     if (request.method() != http::verb::get) {
         request.content_length(0);
         request.set("X-Zabd-Request", "1");
     }
-    if (const auto local = local_token(endpoint, ip_address); !local.empty()) {  // such a server accepts nothing else
-        request.set(http::field::authorization, "Bearer " + local);
-    } else if (const char* token = std::getenv(kTokenVariable)) {
-        request.set(http::field::authorization, "Bearer " + std::string(token, std::strcspn(token, "\r\n")));
-    } else if (const char* user = std::getenv(kUserVariable)) {
-        request.set(http::field::authorization, "Basic " + base64_of(user));
-    }
+    if (!authorization.empty()) request.set(http::field::authorization, authorization);
     std::ostringstream bytes;
     bytes << request.base();
     return std::move(bytes).str();
@@ -113,7 +157,10 @@ public:
             const auto encrypted = co_await channel_->encrypt(*endpoint_.tls, endpoint_.host.name);
             if (!encrypted) throw http_failure(kCannotConnect, endpoint_, "TLS: " + encrypted.error().where);
         }
-        const auto request = request_for(endpoint_, address.address().to_string(), target);
+        const auto own = channel_->socket().local_endpoint(error);
+        check(error);
+        const auto announced = announcement_for(endpoint_, own.address(), address.address());
+        const auto request = request_for(endpoint_, authorization_for(endpoint_, announced), target);
         channel_->write_some(request, error);  // any valid request fits into the empty send buffer
         check(error);
     }
@@ -311,6 +358,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
     }
     if (response.status() == 0)
         throw http_failure(kCannotConnect, endpoint, "no HTTP response. Check the address, which --http sets");
+    if (response.status() == 503) throw Unavailable(refusal_of(endpoint, response.status(), refusal));
     if (response.status() / 100 != 2) throw refusal_of(endpoint, response.status(), refusal);
 }
 

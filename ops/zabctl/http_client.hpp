@@ -1,14 +1,15 @@
 // The client for the HTTP endpoint of a zabd server (docs/admin.md). It finds the endpoint from --http, or with the
 // four-letter word `admn` on the client port.
 //
-// - The client authenticates with the first of these: a local server's operator token, the token in kTokenVariable, the
-//   user in kUserVariable.
+// - The client authenticates with the first of these: the token in kTokenVariable, the user in kUserVariable, the
+//   operator token of a server on this machine. The latter comes first if that server has no configuration file.
 // - https:// uses the CAs and the client certificate of the settings.
 //
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
 
 #include "ops/zabctl/command.hpp"
+#include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/reply_text.hpp"
 #include "ops/zabctl/settings.hpp"
 
@@ -30,6 +31,11 @@ struct HttpEndpoint {
     bool loopback_only = false;                  // as reported by `admn`
     std::optional<std::uint16_t> client_port{};  // set if the endpoint was found through this port
     std::string prefix{};                        // the sub-path of a proxy: "/zabd"
+};
+
+/// The server has answered with 503, as without a quorum.
+struct Unavailable : Failure {
+    explicit Unavailable(const Failure& failure) : Failure(failure) {}
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);

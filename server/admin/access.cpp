@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "server/admin/local_token.hpp"
 #include "server/admin/reply.hpp"
 #include "server/config/key_values.hpp"
 #include "znode/acl_rules.hpp"
@@ -87,8 +88,8 @@ Refused refused(unsigned status, std::string_view code, std::string_view message
     return {.response = error_reply(status, code, message)};
 }
 
-Refused unauthorized(std::string_view message) {
-    auto refusal = refused(401, "Unauthorized", message);
+Refused unauthorized(std::string_view why, std::string_view hint = {}) {
+    auto refusal = refused(401, "Unauthorized", fmt::format("{}{}{}", why, hint.empty() ? "" : ". ", hint));
     refusal.response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"zabd\", charset=\"UTF-8\"");
     return refusal;
 }
@@ -139,27 +140,11 @@ Caller certificate_holder(const server::AdminConfig& config, const std::vector<s
     return caller;
 }
 
-/// Tells what to configure, on a server that has no credentials at all.
-Refused without_credentials(const server::AdminConfig& config, AccessRole needs) {
-    const std::string remedy = "set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server";
-    if (config.reads_need_credentials())
-        return refused(403, "Forbidden",
-                       "this port answers only health checks, because other machines can reach it and no credentials "
-                       "are configured: " +
-                           remedy);
-    if (needs == AccessRole::kReader)
-        return refused(
-            403, "Forbidden",
-            "clients of this server must authenticate, so this needs credentials too, and none are configured: " +
-                remedy);
+/// A server has no credentials at all only if it could not write its token.
+Refused without_credentials() {
     return refused(403, "Forbidden",
-                   "changes are disabled because no operator credentials are configured: set zabd.admin.operatorToken, "
-                   "zabd.admin.operatorTokenFile or zabd.admin.operators, and restart the server");
-}
-
-AccessRole anonymous_role_of(const server::Config& config) {
-    if (config.admin.reads_need_credentials()) return AccessRole::kNobody;
-    return config.requires_authentication() ? AccessRole::kMonitor : AccessRole::kReader;
+                   "this needs credentials, but none are configured, and the server could not write a token of its "
+                   "own: see its log, or set zabd.admin.operatorToken, and restart it");
 }
 
 }  // namespace
@@ -184,7 +169,7 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
 }
 
 void Access::update_config(const server::Config& config) {
-    anonymous_role_ = anonymous_role_of(config);
+    clients_must_authenticate_ = config.requires_authentication();
     for (const auto& [role, credentials] : kGrantedRoles)
         (config_.*credentials).tokens = (config.admin.*credentials).tokens;
 }
@@ -192,11 +177,14 @@ void Access::update_config(const server::Config& config) {
 Access::Access(const server::Config& config)
     : config_(config.admin),
       monitors_(config.admin.monitors),
+      anonymous_readers_(config.admin.anonymous_readers),
+      token_hint_(token_hint(config)),
       proxies_(config.admin.trusted_proxies),
       super_digest_(config.core.authentication.super_digest),
       super_certificate_(config.core.authentication.super_certificate),
       digest_algorithm_(config.core.authentication.digest_algorithm),
       digest_identities_(config.core.authentication.digest_enabled),
+      metrics_are_open_(!config.admin.metrics_need_credentials()),
       login_limit_(config.core.authentication.failed_logins_max) {
     // The configuration parser does this already; a Config that a test builds by hand may lack it.
     if (!super_digest_.empty() && std::ranges::count(config_.operators.users, super_digest_) == 0)
@@ -241,7 +229,7 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
 std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs, Instant now,
                                                 bool accepts_file) {
     if (needs.least == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
-    auto caller = named(anonymous_role_, "anonymous");
+    auto caller = named(AccessRole::kNobody, "anonymous");
     const bool authorizes = !request.header("authorization").empty();
     if (authorizes && config_.has_credentials()) {
         auto outcome = log_in(request, now);
@@ -250,10 +238,10 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ro
     } else if (!authorizes && !request.certificate.empty()) {
         caller = certificate_holder(config_, request.certificate);
     } else {
-        if (monitors_.contains(request.remote_address)) caller.role = std::max(caller.role, AccessRole::kMonitor);
+        caller.role = anonymous_role(request.remote_address);
         if (!needs.admits(caller.role))
-            return config_.has_credentials() ? unauthorized("this server requires credentials")
-                                             : without_credentials(config_, needs.least);
+            return config_.has_credentials() ? unauthorized("this needs credentials", token_hint_)
+                                             : without_credentials();
     }
     if (!needs.admits(caller.role))
         return refused(403, "Forbidden",
@@ -267,6 +255,13 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ro
     return caller;
 }
 
+/// Loopback alone proves nothing: a proxy or a tunnel connects from there too.
+AccessRole Access::anonymous_role(const std::string& address) const {
+    if (anonymous_readers_.contains(address))
+        return clients_must_authenticate_ ? AccessRole::kMonitor : AccessRole::kReader;
+    return metrics_are_open_ || monitors_.contains(address) ? AccessRole::kMonitor : AccessRole::kNobody;
+}
+
 std::variant<Caller, Refused> Access::log_in(const http::Request& request, Instant now) {
     const auto authorization = request.header("authorization");
     const bool password = !equal_but_for_case("bearer ", authorization.substr(0, 7));  // tokens are too long to guess
@@ -277,7 +272,7 @@ std::variant<Caller, Refused> Access::log_in(const http::Request& request, Insta
         return std::move(*known);
     }
     if (password) login_limit_.failed(request.remote_address, now);
-    auto refusal = unauthorized("wrong credentials");
+    auto refusal = unauthorized("wrong credentials", token_hint_);
     refusal.delay = delay_after_failure(request.remote_address, now);
     return refusal;
 }

@@ -90,6 +90,7 @@ private:
         Instant last;
     };
     [[nodiscard]] bool is_own_host(std::string_view host) const;
+    [[nodiscard]] AccessRole anonymous_role(const std::string& address) const;
     [[nodiscard]] std::variant<Caller, Refused> log_in(const http::Request& request, Instant now);
     [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
     [[nodiscard]] Caller user_of(const std::string& digest, AccessRole role) const;
@@ -98,12 +99,15 @@ private:
 
     server::AdminConfig config_;
     Networks monitors_;
+    Networks anonymous_readers_;
+    std::string token_hint_;  // ends each 401
     TrustedProxies proxies_;
     std::string super_digest_;
     std::string super_certificate_;
     std::string digest_algorithm_;  // for ACLs and the super user; the user lists always use SHA-1
     bool digest_identities_;
-    AccessRole anonymous_role_ = AccessRole::kNobody;  // of callers without credentials
+    bool metrics_are_open_;
+    bool clients_must_authenticate_ = true;
     core::LoginLimit login_limit_;
     std::map<std::string, Failures> failures_;
 };

@@ -142,7 +142,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void run() {
         ::pthread_setname_np(::pthread_self(), "zabd-admin");
         while (!io.stopped()) run_some([this] { io.run(); });
-        token_listener.reset();
+        token_listeners.clear();
         released = ports.stop();
         token_files.stop();
         sampler.stop();
@@ -162,8 +162,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     void start(std::uint16_t client_port) {
-        if (endpoint && config.requires_authentication() && !config.admin.reads_need_credentials())
-            server::log_info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
+        if (endpoint && config.requires_authentication() && !config.admin.anonymous_readers.empty())
+            server::log_warning("admin: clients must authenticate, so zabd.admin.anonymousReaders are only monitors");
         const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members && !wanted_members.is_configured()) return;
         asio::post(io, [this] {
@@ -174,7 +174,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
             if (endpoint) token_files.start();
         });
         if (endpoint)
-            token_listener = announce_local_token(io, config, {.client = client_port, .http = endpoint->port()});
+            token_listeners = announce_local_token(
+                io, config, {.client = client_port, .http = endpoint->port(), .http_addresses = endpoint->addresses()});
         // Blocks signals in the new thread: the main thread waits for them.
         sigset_t all, before;
         ::sigfillset(&all);
@@ -268,7 +269,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     TokenFiles token_files{io, config.admin, [this] { access.update_config(config); }};
     const http::Server* endpoint = nullptr;
     std::vector<net::HandedPort> released;
-    std::unique_ptr<server::LocalListener> token_listener;
+    TokenListeners token_listeners;
     std::thread thread;
 };
 

@@ -1,5 +1,6 @@
 #include "server/admin/local_token.hpp"
 
+#include "base/system/file_call.hpp"
 #include "ops/local_token.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/disk/file.hpp"
@@ -41,6 +42,21 @@ Result<std::string> create_private_token(const std::filesystem::path& file) {
     return read_private_token(file);  // some file systems ignore modes
 }
 
+/// Generated or configured. Empty: the token is in zoo.cfg itself, or there is none.
+std::filesystem::path operator_token_file(const server::Config& config) {
+    const auto& configured = config.admin.operators.token_file;
+    return configured.empty() ? local_token_file(config) : std::filesystem::absolute(configured);
+}
+
+std::string token_announcement(const server::Config& config, std::uint16_t first_client_port) {
+    if (config.file.empty())
+        return fmt::format("{} {}", first_client_port, std::filesystem::absolute(config.data_dir).string());
+    // A reconfiguration may have changed the ports since the start. 0 in the configuration has chosen a free one.
+    const auto plain = config.has_plain_port && config.client_port != 0 ? config.client_port : first_client_port;
+    return fmt::format("{}{} {} {}", ops::kConfiguredServer, plain, config.secure_port.value_or(0),
+                       operator_token_file(config).string());
+}
+
 }  // namespace
 
 std::filesystem::path local_token_file(const server::Config& config) {
@@ -49,13 +65,14 @@ std::filesystem::path local_token_file(const server::Config& config) {
 }
 
 server::Config with_local_token(server::Config config) {
+    config.admin.local_token = config.admin.enabled && config.admin.operators.tokens[0].empty();
     const auto file = local_token_file(config);
     if (file.empty()) return config;
+    const FileCall call(file);
     auto token = read_private_token(file);
     if (!token) token = create_private_token(file);
     if (!token) {
-        server::log_warning("admin: {}; continuing without an operator token, so HTTP refuses writes",
-                            token.error().where);
+        server::log_warning("admin: {}; continuing without an operator token", token.error().where);
         config.admin.local_token = false;
         return config;
     }
@@ -66,15 +83,30 @@ server::Config with_local_token(server::Config config) {
     return config;
 }
 
-std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_context& io, const server::Config& config,
-                                                            ServerPorts ports) {
-    if (!config.admin.local_token) return nullptr;
-    const auto text = fmt::format("{} {}", ports.client, std::filesystem::absolute(config.data_dir).string());
-    auto listener = server::LocalListener::open(io, ops::local_token_socket(config.admin.address, ports.http),
-                                                [text](server::LocalLink link) { (void)link.send(text); });
-    if (listener) return std::move(*listener);
-    server::log_warning("admin: {}; zabctl needs the operator token in ZABD_TOKEN", listener.error().where);
-    return nullptr;
+std::string token_hint(const server::Config& config) {
+    if (config.admin.operators.tokens[0].empty()) return {};
+    const auto file = operator_token_file(config);
+    return "This server's operator token is " +
+           (file.empty() ? "zabd.admin.operatorToken in its configuration" : "in its file " + file.string());
+}
+
+TokenListeners announce_local_token(boost::asio::io_context& io, const server::Config& config,
+                                    const ServerPorts& ports) {
+    TokenListeners listeners;
+    // With mTLS, zabctl has credentials already, and a token would cost it the identity of its certificate.
+    if (operator_token_file(config).empty() || config.admin.needs_certificate) return listeners;
+    const auto announce = [&config, client_port = ports.client](server::LocalLink link) {
+        (void)link.send(token_announcement(config, client_port));
+    };
+    for (const auto& address : ports.http_addresses) {
+        auto listener = server::LocalListener::open(io, ops::local_token_socket(address, ports.http), announce);
+        if (listener) {
+            listeners.push_back(std::move(*listener));
+        } else {
+            server::log_warning("admin: {}; zabctl needs the operator token in ZABD_TOKEN", listener.error().where);
+        }
+    }
+    return listeners;
 }
 
 }  // namespace zabd::admin

@@ -19,8 +19,8 @@
 
 namespace zabd::admin {
 
-/// kMonitor is for routes that show no data or paths of nodes. Where clients must authenticate, only those
-/// stay open to callers without credentials. Elsewhere it is the same as kReader.
+/// kMonitor is for routes that show no data or paths of nodes. Callers without credentials get no more,
+/// unless their address is among the anonymous readers.
 /// From kMonitor on, each role includes the earlier ones. An application has only the routes that name it.
 enum class AccessRole { kNobody, kApplication, kMonitor, kReader, kOperator };
 [[nodiscard]] std::string_view name_of(AccessRole role);

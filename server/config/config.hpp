@@ -33,7 +33,6 @@ namespace zabd::server {
 
 using std::chrono::milliseconds;
 
-/// The admin endpoint over HTTP. Without credentials it allows no writes, and beyond loopback only health checks.
 /// What grants one role at the HTTP endpoint.
 struct RoleCredentials {
     std::array<std::string, 2> tokens{};      // secret: never printed; empty: none. The second is for a rotation
@@ -48,6 +47,7 @@ struct RoleCredentials {
     }
 };
 
+/// The admin endpoint over HTTP. A caller without credentials is a monitor, and beyond loopback gets only health checks.
 struct AdminConfig {
     bool enabled = true;
     std::string address = "127.0.0.1";  // empty: all addresses
@@ -58,23 +58,24 @@ struct AdminConfig {
     RoleCredentials operators;
     RoleCredentials readers;
     RoleCredentials applications;
-    std::vector<std::string> hosts;            // names allowed in the Host header, besides loopback's and `address`
-    std::filesystem::path tls_certificate;     // PEM; set together with tls_key
-    std::filesystem::path tls_key;             // PEM
-    std::optional<tls::Options> tls;           // from these two, or from the stores of other ports
-    bool plain_too = false;                    // beside TLS
-    bool needs_certificate = false;            // mTLS: a trusted certificate grants the reader role
-    std::vector<std::string> trusted_proxies;  // addresses and networks, as in ACLs of the scheme ip
-    std::vector<std::string> monitors;         // likewise
-    bool local_token = false;                  // the server creates the operators' token itself
+    std::vector<std::string> hosts;              // names allowed in the Host header, besides loopback's and `address`
+    std::filesystem::path tls_certificate;       // PEM; set together with tls_key
+    std::filesystem::path tls_key;               // PEM
+    std::optional<tls::Options> tls;             // from these two, or from the stores of other ports
+    bool plain_too = false;                      // beside TLS
+    bool needs_certificate = false;              // mTLS: a trusted certificate grants the reader role
+    std::vector<std::string> trusted_proxies;    // addresses and networks, as in ACLs of the scheme ip
+    std::vector<std::string> monitors;           // likewise
+    std::vector<std::string> anonymous_readers;  // likewise
+    bool local_token = false;                    // the server has generated the operators' token itself
 
     [[nodiscard]] bool has_credentials() const {
         return operators.has_secrets() || readers.has_secrets() || applications.has_secrets() || needs_certificate;
     }
     /// An error message if two roles have the same token, else empty.
     [[nodiscard]] std::string token_conflict() const;
-    /// Whether reading needs credentials: if readers have credentials, or if other machines can connect.
-    [[nodiscard]] bool reads_need_credentials() const;
+    /// Whether even metrics need credentials: if readers have credentials, or if other machines can connect.
+    [[nodiscard]] bool metrics_need_credentials() const;
 };
 
 /// A separate port for /metrics without credentials, like ZooKeeper's Prometheus provider.

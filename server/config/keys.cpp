@@ -373,7 +373,8 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
              "ms after which a connection without a request is closed; 0: never");
     keys.mark("zabd.admin.*", {.controls_access = true});
     keys.add("zabd.admin.operatorToken", as_token(admin.operators.tokens[0]),
-             "each role's token, 16 to 512 characters. Once readers have credentials, reading needs them");
+             "each role's token, 16 to 512 characters. If operators have none, the server "
+             "[generates one](security.md#the-generated-token)");
     keys.add("zabd.admin.readerToken", as_token(admin.readers.tokens[0]), kAsAbove);
     keys.add("zabd.admin.applicationToken", as_token(admin.applications.tokens[0]), kAsAbove);
     const auto token_file = [](RoleCredentials& role) { return as_token_file(role.tokens, role.token_file); };
@@ -386,6 +387,9 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("zabd.admin.applications", as_digests(admin.applications.users), kAsAbove);
     keys.add("zabd.admin.monitors", as_list(admin.monitors, check_network),
              "IP addresses or networks that may read metrics without credentials", {.may_be_empty = true});
+    keys.add("zabd.admin.anonymousReaders", as_list(admin.anonymous_readers, check_network),
+             "IP addresses or networks that have the role reader without credentials, unless clients must authenticate",
+             {.may_be_empty = true});
     keys.add("zabd.admin.hosts", as_host_names(admin.hosts), "further names for the `Host` header",
              {.may_be_empty = true});
     keys.add("zabd.admin.trustedProxies", as_list(admin.trusted_proxies, check_network),

@@ -43,7 +43,7 @@ void describe_access(const Config& config, Listener& listener) {
         case kAdmin:
             listener.prefix = "admin: ";
             return set(admin.tls.has_value(), admin.tls.value_or(tls::Options{}), admin.plain_too,
-                       admin.reads_need_credentials());
+                       admin.metrics_need_credentials() && admin.anonymous_readers.empty());
         case kSecureMetrics:
         case kMetrics:
             listener.prefix = "metricsProvider: ";

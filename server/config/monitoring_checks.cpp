@@ -13,9 +13,6 @@
 namespace zabd::server {
 namespace {
 
-constexpr std::string_view kCredentialKeys =
-    "zabd.admin.operatorToken, zabd.admin.readerToken, zabd.admin.operators or zabd.admin.readers";
-
 /// `own`, with the stores that it lacks from `other`. Revocation goes with the trust store.
 tls::Options with_stores_of(const tls::Options& other, tls::Options own) {
     if (own.key_store.location.empty()) own.key_store = other.key_store;
@@ -63,7 +60,7 @@ std::string complete_admin_tls(const std::string& name, ConfigDraft& draft) {
 
 }  // namespace
 
-bool AdminConfig::reads_need_credentials() const {
+bool AdminConfig::metrics_need_credentials() const {
     return readers.has_secrets() || needs_certificate || !is_loopback(address);
 }
 
@@ -105,16 +102,18 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
             name + ": zabd.admin.applicationCertificate has no effect without admin.needClientAuth=true");
     const auto& super = draft.config.core.authentication.super_digest;
     if (!super.empty() && std::ranges::count(admin.operators.users, super) == 0) admin.operators.users.push_back(super);
-    if (is_loopback(admin.address) || (!admin.has_credentials() && !admin.monitors.empty())) return {};
+    const bool lists_addresses = !admin.monitors.empty() || !admin.anonymous_readers.empty();
+    if (is_loopback(admin.address) || (!admin.has_credentials() && lists_addresses)) return {};
     const auto shown = printable(admin.address);
     if (!admin.has_credentials()) {
         draft.config.warnings.push_back(
-            fmt::format("{}: admin.serverAddress={} accepts connections from other machines and has no credentials, so "
-                        "it answers only health checks. Set {}, or listen only on 127.0.0.1",
-                        name, shown, kCredentialKeys));
+            fmt::format("{}: admin.serverAddress={} accepts connections from other machines, so without the operator's "
+                        "token it answers only health checks. Set zabd.admin.readerToken or zabd.admin.monitors, or "
+                        "listen only on 127.0.0.1",
+                        name, shown));
         return {};
     }
-    if (!admin.readers.has_secrets() && admin.monitors.empty() && !admin.needs_certificate) {
+    if (!admin.readers.has_secrets() && !lists_addresses && !admin.needs_certificate) {
         draft.config.warnings.push_back(fmt::format(
             "{}: admin.serverAddress={} accepts connections from other machines, so reading needs credentials too. Set "
             "zabd.admin.readerToken for programs that read /metrics and /commands",

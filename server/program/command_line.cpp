@@ -119,7 +119,7 @@ server::Config embedded_config(const server::Overrides& overrides) {
     config.client_address = overrides.client_address.value_or(config.client_address);
     config.data_dir = config.log_dir = overrides.data_dir.value_or(config.data_dir);
     config.words = {"ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"};
-    config.admin.local_token = true;
+    config.admin.anonymous_readers = {"127.0.0.0/8"};
     config.settings = server::settings_of(config, {}, overrides);
     return config;
 }
@@ -231,9 +231,9 @@ std::string greeting(const server::Config& config, std::uint16_t port, const Adm
     if (!admin.url.empty()) text += fmt::format("The admin page is at {}\n", admin.url);
     if (!admin.url.empty() && !admin.token_file.empty()) {
         text += fmt::format(
-            "To make changes there or with curl, sign in with the operator token. zabctl finds it by itself:\n"
+            "To {} there or with curl, sign in with the operator token. zabctl finds it by itself:\n"
             "  cat {}\n",
-            shell_word(admin.token_file));
+            config.file.empty() ? "make changes" : "see nodes", shell_word(admin.token_file));
     }
     if (!config.file.empty()) return text;
     const auto address = shown_address(config);

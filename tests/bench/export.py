@@ -82,7 +82,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="zabd-bench-export-") as directory:
         port = harness.free_port()
         server = programs.start("zabd", pathlib.Path(directory) / "server",
-                                **{"admin.enableServer": "true", "admin.serverPort": port})
+                                **{"admin.enableServer": "true", "admin.serverPort": port,
+                                   "zabd.admin.anonymousReaders": harness.HOST})
         try:
             programs.generate(server, "load", nodes=arguments.nodes, parents=1, data=100, sessions=16, in_flight=60)
             connection = http.client.HTTPConnection(harness.HOST, port)

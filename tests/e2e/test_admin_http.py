@@ -53,7 +53,7 @@ def guarded(tmp_path_factory, server_kind):
 
 @pytest.fixture(scope="module")
 def open_server(tmp_path_factory, server_kind):
-    """Without any credentials."""
+    """Without any configured credentials."""
     if server_kind != "zabd":
         pytest.skip("a property of zabd alone")
     with admin_server(tmp_path_factory.mktemp("open"), tokens=False) as server:
@@ -174,36 +174,50 @@ def test_health_needs_no_credentials(guarded):
         assert all(check["ok"] and check["reason"] for check in answer.json()["checks"])
 
 
-def test_without_credentials_everybody_reads_and_nobody_writes(open_server):
-    status, who = open_server.get("/api/v1/whoami", token=None)
-    assert status == 200
-    assert who == {"role": "reader", "user": "anonymous", "can_write": False, "credentials_configured": False}
-    for method, path in (("PUT", "/api/v1/log-level"), ("DELETE", "/api/v1/tree/a?version=-1"),
-                         ("POST", "/api/v1/tree/a")):
+def test_without_credentials_a_caller_is_a_monitor_and_learns_where_the_token_is(open_server):
+    file = open_server.data_dir / "zabd/operator-token"
+    assert open_server.http("GET", "/metrics", token=None).status == 200
+    for method, path in (("GET", "/api/v1/whoami"), ("GET", "/api/v1/tree"), ("PUT", "/api/v1/log-level"),
+                         ("DELETE", "/api/v1/tree/a?version=-1"), ("POST", "/api/v1/tree/a")):
         answer = open_server.http(method, path, token=None)
-        assert answer.status == 403 and "zabd.admin.operatorToken" in answer.json()["error"]["message"]
-    assert open_server.http("PUT", "/api/v1/log-level", token=OPERATOR, body={"level": "info"}).status == 403
+        assert answer.status == 401 and str(file) in answer.json()["error"]["message"]
+    answer = open_server.http("PUT", "/api/v1/log-level", token=OPERATOR, body={"level": "info"})
+    assert answer.status == 401 and str(file) in answer.text
+    assert open_server.get("/api/v1/whoami", token=file.read_text().strip())[1]["role"] == "operator"
+
+
+def test_one_key_opens_reading_to_its_addresses(tmp_path):
+    config = {"zabd.admin.anonymousReaders": "127.0.0.1,127.0.7.0/24", "zabd.admin.trustedProxies": "127.0.0.1"}
+    with admin_server(tmp_path, tokens=False, config=config) as server:
+        assert server.get("/api/v1/whoami", token=None)[1] == {"role": "reader", "user": "anonymous", "can_write": False,
+                                                               "credentials_configured": True}
+        assert [server.http("GET", "/api/v1/tree", token=None, source=source).status
+                for source in ("127.0.7.9", "127.0.8.9")] == [200, 401]
+        assert server.http("GET", "/api/v1/tree", {"X-Forwarded-For": "192.0.2.7"}, token=None).status == 401
+        assert server.http("POST", "/api/v1/tree/a", token=None).status == 401
 
 
 SUPER = {"DigestAuthenticationProvider.superDigest": digest("super", "duper")}
-READABLE = ("/metrics", "/commands/monitor", "/commands", "/api/v1/ensemble", "/api/v1/tree")
+MONITORED = ("/metrics", "/commands/monitor", "/commands", "/api/v1/ensemble")
+READABLE = (*MONITORED, "/api/v1/tree")
 
 
-@pytest.mark.parametrize("config, read, write", (
-    ({}, 200, 403),
-    (SUPER, 200, 401),
-    ({"zabd.admin.operatorToken": OPERATOR}, 200, 401),
-    ({"zabd.admin.operators": digest("ann", "secret")}, 200, 401),
-    ({"zabd.admin.readers": digest("ben", "secret")}, 401, 401),
-    ({"zabd.admin.readerToken": READER, **SUPER}, 401, 401)))
-def test_only_credentials_for_readers_close_reading(tmp_path: pathlib.Path, config: dict[str, str], read: int,
-                                                    write: int) -> None:
+@pytest.mark.parametrize("config, monitor", (
+    ({}, 200),
+    (SUPER, 200),
+    ({"zabd.admin.operatorToken": OPERATOR}, 200),
+    ({"zabd.admin.operators": digest("ann", "secret")}, 200),
+    ({"zabd.admin.readers": digest("ben", "secret")}, 401),
+    ({"zabd.admin.readerToken": READER, **SUPER}, 401)))
+def test_only_credentials_for_readers_close_metrics(tmp_path: pathlib.Path, config: dict[str, str], monitor: int) -> None:
     """The table of docs/security.md, on loopback. Monitors go on reading without credentials beside a superDigest."""
     with admin_server(tmp_path, tokens=False, config=config) as server:
-        assert {path: server.http("GET", path, token=None).status for path in READABLE} == dict.fromkeys(READABLE, read)
+        assert {path: server.http("GET", path, token=None).status for path in READABLE} \
+            == {**dict.fromkeys(MONITORED, monitor), "/api/v1/tree": 401}
+        assert (server.data_dir / "zabd/operator-token").exists() == ("zabd.admin.operatorToken" not in config)
         level = {"level": "info"}
-        assert server.http("PUT", "/api/v1/log-level", token=None, body=level).status == write
-        assert server.http("GET", "/commands/stat_reset", token=None).status == write
+        assert server.http("PUT", "/api/v1/log-level", token=None, body=level).status == 401
+        assert server.http("GET", "/commands/stat_reset", token=None).status == 401
         if "DigestAuthenticationProvider.superDigest" in config:
             known = basic("super", "duper")
             assert server.http("PUT", "/api/v1/log-level", headers=known, body=level).status == 200
@@ -222,9 +236,9 @@ def test_a_super_user_alone_opens_reading_to_no_other_machine(tmp_path: pathlib.
 
 def test_other_machines_need_credentials(tmp_path):
     with admin_server(tmp_path, tokens=False, config={"admin.serverAddress": "0.0.0.0"}) as server:
-        server.await_in_log(r"answers only health checks\. Set zabd\.admin\.operatorToken")
+        server.await_in_log(r"answers only health checks\. Set zabd\.admin\.readerToken")
         assert {server.http("GET", path, token=None).status for path in ("/livez", "/readyz", "/commands/ruok")} == {200}
-        assert {server.http("GET", path, token=token).status for path in READABLE for token in (None, READER)} == {403}
+        assert {server.http("GET", path, token=token).status for path in READABLE for token in (None, READER)} == {401}
 
     with admin_server(tmp_path / "with", config={"admin.serverAddress": "0.0.0.0"}) as server:
         assert server.get(WHO)[0] == 200

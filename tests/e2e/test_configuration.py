@@ -88,7 +88,7 @@ class Started:
         assert self._process.stdout
         self.greeting = self._process.stdout.readline()
         if "admin.enableServer=false" not in self.file.read_text():
-            self.greeting += self._process.stdout.readline()
+            self.greeting += "".join(self._process.stdout.readline() for _ in range(3))     # the page and its token
         assert "listens on" in self.greeting, self.log()
         return self
 
@@ -103,7 +103,8 @@ class Started:
     def settings(self) -> dict[str, str]:
         port = int(re.findall(r"page is at http://127.0.0.1:(\d+)", self.greeting)[0])
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=SECONDS)
-        connection.request("GET", "/api/v1/config")
+        token = harness.run("sh", "-c", re.findall(r"^  cat .*", self.greeting, re.MULTILINE)[0]).strip()
+        connection.request("GET", "/api/v1/config", headers={"Authorization": f"Bearer {token}"})
         return {row["key"]: row["value"] for row in json.loads(connection.getresponse().read())["settings"]}
 
 

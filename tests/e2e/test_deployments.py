@@ -392,7 +392,7 @@ def test_an_endpoint_on_all_addresses_without_credentials_answers_only_health_ch
             link.request("GET", path)
             return link.getresponse().status
 
-    assert (status("/commands/ruok"), status("/commands/configuration")) == (200, 403)
+    assert (status("/commands/ruok"), status("/commands/configuration")) == (200, 401)
 
 
 def test_a_member_listens_on_each_address_of_its_line(deploy):

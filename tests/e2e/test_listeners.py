@@ -186,7 +186,8 @@ def test_a_sole_voter_tells_another_host_nothing_until_it_is_added(certificates:
 
 def test_no_path_is_public_once_only_certificates_admit_clients(certificates: Certificates, tmp_path: pathlib.Path):
     port, http_port = harness.free_port(), harness.free_port()
-    ensemble = ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates), **admin.admin_config(http_port, False))
+    ensemble = ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates),
+                                **admin.admin_config(http_port, False, zabd__admin__anonymousReaders=harness.HOST))
 
     def shown() -> list[bool]:
         return [b"payroll" in admin.http(http_port, "GET", path, token=None).body

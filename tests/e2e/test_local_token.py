@@ -1,7 +1,8 @@
-"""zabd without a configuration file, and its operator token. Each test has a network of its own, for port 8080."""
+"""The generated operator token, and how zabctl finds it. Each test has a network of its own, for port 8080."""
 
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -14,6 +15,8 @@ import pytest
 import admin
 import harness
 import namespaces
+import wire
+from ensemble import Ensemble
 from waiting import SECONDS, eventually
 
 pytestmark = pytest.mark.skipif(not namespaces.available(), reason="needs root and ip, for a network of its own")
@@ -101,6 +104,32 @@ def test_zabctl_finds_endpoint_and_token_of_the_named_server(tmp_path: pathlib.P
         assert "does not answer with TLS" in zabctl(*named, "--tls-ca", "/dev/null", *backup)
 
 
+@pytest.mark.parametrize("address", ["127.0.0.1", "localhost", "0.0.0.0"])
+@pytest.mark.parametrize("generated", [True, False])
+def test_zabctl_finds_the_token_of_a_configured_server(tmp_path: pathlib.Path, address: str, generated: bool) -> None:
+    config = {"admin.serverAddress": address, "zabd.admin.readerToken": admin.READER}
+    if not generated:
+        (tmp_path / "token").write_text(f"{admin.OPERATOR}\n")
+        config["zabd.admin.operatorTokenFile"] = "token"
+    with admin.admin_server(tmp_path, config, tokens=False) as server:
+        backup = ("--server", server.address, "backup", tmp_path / "backups")
+        assert (server.data_dir / "zabd/operator-token").exists() == generated
+        assert "has the role reader" in zabctl(*backup, ZABD_TOKEN=admin.READER)
+        server.replace()
+        assert zabctl(*backup).startswith("saved")
+
+
+def test_members_with_different_tokens_show_each_others_clients(tmp_path: pathlib.Path) -> None:
+    ensemble, ports = Ensemble(tmp_path), {number: harness.free_port() for number in (1, 2, 3)}
+    for number, port in ports.items():
+        ensemble[number].write_config(**admin.admin_config(port, tokens=False))
+    with ensemble, wire.open_session(ensemble[2]):
+        tokens = [(ensemble[number].data_dir / "zabd/operator-token").read_text().strip() for number in ports]
+        assert [admin.http(ports[1], "GET", "/api/v1/tree", token=token).status for token in tokens] == [200, 401, 401]
+        listed = json.loads(zabctl("--server", ensemble[1].address, "--json", "sessions"))
+        assert [session["server"] for session in listed["sessions"]] == [2]
+
+
 def request_to(host: str, port: int) -> str:
     """What zabctl sends to another program that listens there."""
     with socket.create_server((host, port)) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
@@ -117,10 +146,12 @@ def test_no_other_endpoint_gets_the_token(tmp_path: pathlib.Path) -> None:
         assert token not in request_to("127.0.0.2", HTTP_PORT) + request_to(harness.HOST, HTTP_PORT + 1)
 
 
-@pytest.mark.parametrize("user", (0, NOBODY))
-def test_zabctl_believes_only_a_server_of_its_own_user(tmp_path: pathlib.Path, user: int) -> None:
+@pytest.mark.parametrize("user, owner, believed", [(0, 0, True), (NOBODY, 0, False), (NOBODY, NOBODY, True)])
+def test_zabctl_believes_only_its_own_user_or_the_owner_of_the_file(tmp_path: pathlib.Path, user: int, owner: int,
+                                                                    believed: bool) -> None:
     (tmp_path / TOKEN_FILE).parent.mkdir(parents=True)
     (tmp_path / TOKEN_FILE).write_text(admin.OPERATOR)
+    os.chown(tmp_path / TOKEN_FILE, owner, owner)
     with socket.socket(socket.AF_UNIX) as door, concurrent.futures.ThreadPoolExecutor() as pool:
         door.settimeout(SECONDS)
         door.bind(f"\0zabd-token-{harness.HOST}:{HTTP_PORT}")
@@ -132,4 +163,4 @@ def test_zabctl_believes_only_a_server_of_its_own_user(tmp_path: pathlib.Path, u
         request = pool.submit(request_to, harness.HOST, HTTP_PORT)
         with door.accept()[0] as link, contextlib.suppress(ConnectionError):
             link.sendall(f"2181 {tmp_path / DATA}".encode())
-        assert (admin.OPERATOR in request.result()) == (user == 0)
+        assert (admin.OPERATOR in request.result()) == believed

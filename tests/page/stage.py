@@ -204,7 +204,7 @@ class Stage:
     def standalone(self, order: dict) -> dict:
         """Starts a server without an archive that everybody may read. With `purged`, its log has lost its beginning."""
         directory = pathlib.Path(tempfile.mkdtemp(dir=self.ensemble[1].directory), "standalone")
-        config = {"zabd.admin.operatorToken": admin.OPERATOR}
+        config = {"zabd.admin.operatorToken": admin.OPERATOR, "zabd.admin.anonymousReaders": harness.HOST}
         server = self._ends.enter_context(admin.admin_server(directory, config, tokens=False))
         if order.get("purged"):
             first_segment = min(directory.rglob("zabd/log/*.log"))
@@ -236,7 +236,8 @@ class Stage:
 
     def _seen(self, number, path):
         """The zxid at which the member's page has the node's data; 0: it has no such node."""
-        answer = admin.http(self.ensemble.admin_ports[number], "GET", f"/api/v1/tree{admin.node_path(path)}?limit=1")
+        answer = admin.http(self.ensemble.admin_ports[number], "GET",
+                            f"/api/v1/tree{admin.node_path(path)}?limit=1&linearizable=false")
         return int(answer.json()["stat"]["mzxid"], 16) if answer.status == 200 else 0
 
     @staticmethod

@@ -95,20 +95,21 @@ function askForCredentials(error) {
     if (asking) return;
     asking = true;
     end();
-    const wrong = api.credentials() ? error.message : null;
+    const [, why, hint] = error.message.match(/^(.*?)(?:\. (.*))?$/s); // a 401 goes on to say where the token is
+    const wrong = api.credentials() ? why : null;
     api.forget();
-    document.body.replaceChildren(
-        signIn(wrong, () => {
-            asking = false;
-            begin();
-        }),
-    );
+    const retry = () => {
+        asking = false;
+        begin();
+    };
+    document.body.replaceChildren(signIn(wrong, retry, { hint }));
 }
 
 /// If reading needs no credentials, users open the form themselves to get write access.
 function offerToSignIn() {
     end();
-    document.body.replaceChildren(signIn(null, begin, begin));
+    const hint = 'Unless a zoo.cfg sets it, the token is in zabd/operator-token in the data directory.';
+    document.body.replaceChildren(signIn(null, begin, { goBack: begin, hint }));
 }
 
 function end() {

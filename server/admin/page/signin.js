@@ -4,8 +4,8 @@ import { useToken, usePassword } from './api.js';
 import { h } from './dom.js';
 
 /// `trouble`: why the last credentials were refused, or null. `done` is called after new credentials were stored; they
-/// are not checked yet. If the page can be read without credentials, `goBack` returns to it.
-export function signIn(trouble, done, goBack = null) {
+/// are not checked yet. If the page can be read without credentials, `goBack` returns to it. `hint`: where the token is.
+export function signIn(trouble, done, { goBack = null, hint = null } = {}) {
     const token = h('input', {
         type: 'password',
         name: 'token',
@@ -48,7 +48,7 @@ export function signIn(trouble, done, goBack = null) {
         ),
         by_token,
         by_password,
-        goBack ? h('p.hint', 'Without a zoo.cfg, the token is in zabd/operator-token in the data directory.') : null,
+        hint ? h('p.hint.token-place', hint) : null,
         h('button.primary', { type: 'submit' }, 'Sign in'),
         goBack ? h('button', { type: 'button', on: { click: goBack } }, 'Continue read-only') : null,
         h('p.hint', 'The credentials are kept until you sign out or close this tab.'),

@@ -5,6 +5,7 @@ test('the page asks who you are, says when the token is wrong, and forgets on si
     page.on('dialog', (dialog) => prompts.push(dialog.message()));
     await page.goto(`${stage.pages[stage.followers[0]]}/#/tree/app/flags`);
     await expect(page.getByRole('form', { name: 'Sign in' })).toBeVisible();
+    await expect(page.getByText('operator token is zabd.admin.operatorToken in its configuration')).toBeVisible();
     await keep(page, 'sign-in');
     await page.getByLabel('Token', { exact: true }).last().fill('wrong');
     await page.getByRole('button', { name: 'Sign in' }).click();

@@ -19,7 +19,11 @@ constexpr auto kSuper = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";  // super:secret
 constexpr auto kOperatorToken = "an-operators-token";
 constexpr auto kReaderToken = "a-readers-token-----";
 
-server::Config open_config() { return {}; }
+server::Config open_config() {
+    server::Config config;
+    config.admin.anonymous_readers = {"127.0.0.1"};
+    return config;
+}
 
 server::Config guarded_config() {
     server::Config config;
@@ -158,7 +162,7 @@ TEST_CASE("a forwarded address counts as far as trusted proxies have written it"
     CHECK(Access{config}.proxies().caller_address(c.peer, c.forwarded_for).value_or("refused") == c.address);
 }
 
-TEST_CASE("without credentials everybody reads and nobody writes", "[admin][access]") {
+TEST_CASE("without credentials the anonymous readers read and nobody writes", "[admin][access]") {
     Access access{open_config()};
     CHECK(caller(access.caller_of(request(), AccessRole::kReader, kNow)).role == AccessRole::kReader);
     CHECK(caller(access.caller_of(with("Bearer anything"), AccessRole::kReader, kNow)).user == "anonymous");
@@ -168,7 +172,7 @@ TEST_CASE("without credentials everybody reads and nobody writes", "[admin][acce
 }
 
 // The table of docs/security.md, for every set of credentials.
-TEST_CASE("reading is closed by readers' credentials and by an address that others reach, by nothing else",
+TEST_CASE("metrics are closed by readers' credentials and by an address that others reach, nodes always",
           "[admin][access]") {
     const std::string address = GENERATE("127.0.0.1", "::1", "0.0.0.0", "");
     const unsigned given = GENERATE(range(0u, 32u));
@@ -187,11 +191,12 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     const auto status = [&](const std::string& method, const std::string& authorization) {
         decltype(http::Request::headers) headers{{"x-zabd-request", "1"}};
         if (!authorization.empty()) headers["authorization"] = authorization;
-        const auto needs = method == "GET" ? AccessRole::kReader : AccessRole::kOperator;
+        const auto needs = method == "GET" ? AccessRole::kMonitor : AccessRole::kOperator;
         const auto decision = access.caller_of(request(method, std::move(headers)), needs, kNow);
         const auto* refusal = std::get_if<Refused>(&decision);
         return refusal ? refusal->response.status : 200u;
     };
+    CHECK(refused(access.caller_of(request(), AccessRole::kReader, kNow)).response.status == (given == 0 ? 403 : 401));
     if (given == 0 && others_reach_it) {
         CHECK(status("GET", "") == 403);
         CHECK(status("GET", "Bearer wrong") == 403);

@@ -90,6 +90,8 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"admin.idleTimeout=-1", [](auto& got) { return got.admin.idle_timeout.count() == 0; }},
         {"zabd.admin.operators=" + users,
          [](auto& got) { return got.admin.operators.users == Strings{"ann:" + kHash, "bob:" + kHash}; }},
+        {"zabd.admin.anonymousReaders=127.0.0.1,10.0.0.0/8",
+         [](auto& got) { return got.admin.anonymous_readers == Strings{"127.0.0.1", "10.0.0.0/8"}; }},
         {"zabd.admin.readers=ann:" + kHash,
          [](auto& got) { return got.admin.readers.users == Strings{"ann:" + kHash}; }},
         {"zabd.admin.trustedProxies=10.0.0.0/24, ::1",
@@ -127,7 +129,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"DigestAuthenticationProvider.superDigest=super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY=",
          [](auto& got) {
              return got.admin.operators.users == Strings{"super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="} &&
-                    !got.admin.reads_need_credentials();
+                    !got.admin.metrics_need_credentials();
          }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
          [](auto& got) { return got.metrics.enabled && got.metrics.port == 7000 && got.metrics.address.empty(); }},
@@ -160,6 +162,9 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
         {"zabd.admin.trustedProxies=nginx",
          "zoo.cfg:3: zabd.admin.trustedProxies=nginx is not a comma-separated list of IP addresses or networks, such "
          "as 10.0.0.0/24"},
+        {"zabd.admin.anonymousReaders=localhost",
+         "zoo.cfg:3: zabd.admin.anonymousReaders=localhost is not a comma-separated list of IP addresses or "
+         "networks, such as 10.0.0.0/24"},
         {"zabd.admin.hosts=a b", "zoo.cfg:3: zabd.admin.hosts=a b is not a comma-separated list of host names"},
         {"admin.serverPort=65536", "zoo.cfg:3: admin.serverPort=65536 is out of range (0 to 65535)"},
         {"admin.commandURL=commands", "zoo.cfg:3: admin.commandURL=commands is not a path such as /commands"},
@@ -207,18 +212,17 @@ TEST_CASE("a superDigest lets nobody read from other machines, which is worth a 
     const auto config =
         parsed_keys("admin.serverAddress=0.0.0.0\nzabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\n" +
                     ("DigestAuthenticationProvider.superDigest=super:" + kHash));
-    CHECK(config.admin.reads_need_credentials());
+    CHECK(config.admin.metrics_need_credentials());
     CHECK(config.warnings ==
           Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so reading needs "
                   "credentials too. Set zabd.admin.readerToken for programs that read /metrics and /commands"});
 }
 
 TEST_CASE("an endpoint for other machines without credentials starts with a warning", "[server][config]") {
-    CHECK(
-        parsed_keys("admin.serverAddress=0.0.0.0").warnings ==
-        Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines and has no credentials, "
-                "so it answers only health checks. Set zabd.admin.operatorToken, zabd.admin.readerToken, "
-                "zabd.admin.operators or zabd.admin.readers, or listen only on 127.0.0.1"});
+    CHECK(parsed_keys("admin.serverAddress=0.0.0.0").warnings ==
+          Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so without the "
+                  "operator's token it answers only health checks. Set zabd.admin.readerToken or zabd.admin.monitors, "
+                  "or listen only on 127.0.0.1"});
 }
 
 TEST_CASE("an endpoint that is off may say what it wants", "[server][config]") {
