@@ -25,20 +25,25 @@ std::string cell_text(const Json& value, Cell cell) {
 }  // namespace
 
 boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
-    // Earlier releases refuse parameters that they do not know. An operator needs these lists without a quorum too.
-    for (const auto* parameters : {"linearizable=false&servers=all", "servers=all"}) {
-        try {
-            auto asking =
-                http_get(endpoint, fmt::format("{}{}{}{}", target, target.contains('?') ? '&' : '?', parameters, more));
-            co_return co_await std::move(asking);
-        } catch (const Failure& failure) {
-            if (failure.code() != kUsage) throw;
-        }
+    const auto of_all = fmt::format("{}{}servers=all{}", target, target.contains('?') ? '&' : '?', more);
+    bool unavailable = false;
+    try {
+        co_return co_await http_get(endpoint, of_all);
+    } catch (const Unavailable&) {
+        unavailable = true;
+    } catch (const Failure& failure) {
+        if (failure.code() != kUsage) throw;
     }
-    co_return co_await http_get(endpoint, target);
+    if (!unavailable) co_return co_await http_get(endpoint, target);  // earlier releases refuse unknown parameters
+    const auto own_copy = of_all + "&linearizable=false";
+    auto answer = co_await http_get(endpoint, own_copy);
+    answer["stale"] = true;
+    co_return answer;
 }
 
 void report_missing(const Output& output, const Json& answer) {
+    if (answer.contains("stale"))
+        output.message("zabctl: warning: the server has no quorum or lags behind, so this may be stale");
     for (const auto& member : answer.value("missing", Json::array())) {
         output.message(fmt::format("zabctl: warning: the clients of server {} are missing: {}",
                                    scalar_text(member.at("server")), scalar_text(member.at("reason"))));

@@ -3,6 +3,7 @@
 #include "base/time.hpp"
 #include "client/as_value.hpp"
 #include "server/admin/body.hpp"
+#include "server/admin/caller_sessions.hpp"
 #include "server/admin/preconditions.hpp"
 #include "server/admin/reply.hpp"
 #include "server/config/key_values.hpp"
@@ -72,12 +73,16 @@ asio::awaitable<http::Response> run_read(const Route& route, const ReadGate& gat
     const auto memory = call.request.memory;
     const auto conditions = route.takes_conditions ? Preconditions::of(call.request) : Preconditions();
     const bool linearizable =
-        route.needs.least != AccessRole::kNobody && gate.must_be_linearizable(route, call.request);
+        route.needs.least != AccessRole::kNobody && ReadGate::must_be_linearizable(route, call.request);
+    const bool in_session = route.reads_state && names_session(call.request);
+    const auto session = in_session ? require_session(call.request).session.id : SessionId::kNone;
     if (linearizable) co_await gate.confirm();
+    if (in_session && call.request.query.contains("after")) co_await gate.require_open(session);  // before a long wait
     call.linearizable = linearizable;
     if (route.work_bytes != 0) co_await memory->reserve(route.work_bytes);
     auto task = route.handler(std::move(call));
     auto response = co_await std::move(task);
+    if (in_session) co_await gate.require_open(session);  // after the read, so its locks were still held during it
     conditions.apply_to_read(response);
     if (route.reads_state && !linearizable) gate.mark_unconfirmed(response);
     if (response.stream) co_return response;
@@ -86,7 +91,21 @@ asio::awaitable<http::Response> run_read(const Route& route, const ReadGate& gat
     co_return response;
 }
 
+/// An unset variable leaves "acl/$NODE" without a path, and "recursive=$ALL" without a value. Removes the parameter root.
+void refuse_empty_arguments(const Route& route, Call& call) {
+    for (const auto& [name, value] : call.request.query)
+        if (value.empty() && route.pattern.starts_with("/api/"))
+            throw BadRequest{fmt::format("the parameter {} has no value", name)};
+    const bool takes_znode = route.pattern.ends_with('*') && !route.pattern.ends_with("/*");
+    if (!takes_znode) return;
+    const bool may_be_root = Parameters(call.request).flag("root");
+    call.request.query.erase("root");
+    if (!may_be_root && (call.rest.empty() || call.rest == "/"))
+        throw BadRequest{"the node's path is missing. If you mean the root, add root=true"};
+}
+
 asio::awaitable<http::Response> run_write(const Route& route, Call& call) {
+    refuse_empty_arguments(route, call);
     const auto memory = call.request.memory;
     if (!route.streams_body) co_await receive_body(route, call.request);
     auto task = route.handler(std::move(call));

@@ -1,5 +1,6 @@
 #include "server/admin/read_gate.hpp"
 
+#include "core/inspect/inspect.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
@@ -9,17 +10,16 @@
 
 namespace zabd::admin {
 
-bool ReadGate::must_be_linearizable(const Route& route, http::Request& request) const {
+bool ReadGate::must_be_linearizable(const Route& route, http::Request& request) {
     constexpr const char* kParameter = "linearizable";
-    const bool waits = route.reads_state && request.query.contains("after");
-    if (!request.query.contains(kParameter))
-        return waits || (route.reads_state && (config_.core.linearizable_reads || names_session(request)));
+    if (!request.query.contains(kParameter)) return route.reads_state;
     const bool wanted = Parameters(request).flag(kParameter);
     request.query.erase(kParameter);
-    return wanted || waits;
+    return wanted || (route.reads_state && request.query.contains("after"));
 }
 
 boost::asio::awaitable<void> ReadGate::confirm() const {
+    if (!config_.ensemble && has_quorum_) co_return;  // a standalone server has applied all that it has acknowledged
     bool confirmed = false;
     auto barrier = begin_on_core(queries_, [&confirmed](server::QueryContext& context, Resume resume) {
         context.add_read_barrier([&confirmed, resume = std::move(resume)](bool passed) mutable {
@@ -29,8 +29,20 @@ boost::asio::awaitable<void> ReadGate::confirm() const {
     });
     co_await std::move(barrier);
     if (!confirmed)
-        throw RequestFailed{
-            error_reply(503, "NotServing", "this server has no quorum or lags behind: try another member")};
+        throw RequestFailed{error_reply(503, "NotServing",
+                                        "this server has no quorum or lags behind: try another member, or add "
+                                        "linearizable=false for a stale answer")};
+}
+
+boost::asio::awaitable<void> ReadGate::require_open(SessionId session) const {
+    const auto is_open = [session](server::QueryContext& context) {
+        return context.core().inspect().session(session).has_value();
+    };
+    bool open = co_await ask(queries_, is_open);
+    if (open) co_return;
+    co_await confirm();  // this member may not have applied the session's creation yet
+    open = co_await ask(queries_, is_open);
+    if (!open) throw RequestFailed{session_ended_reply()};
 }
 
 void ReadGate::mark_unconfirmed(http::Response& response) const {

@@ -1,13 +1,16 @@
 // Decides how current a read must be, and makes it so. Every GET passes here before its handler runs.
 //
-// - A linearizable read sees every write that any member acknowledged before it, and fails without a quorum. The
-//   parameter `linearizable` chooses. Without it, a read of the replicated state is linearizable in a session, or with
-//   zabd.linearizableReads. A long poll always is.
-// - Any other read of that state is answered from this member's copy, and in an ensemble says so in X-Zabd-Stale.
+// - A linearizable read sees every write that any member acknowledged before it, and fails without a quorum. That
+//   is the default for the replicated state, because a caller has no session that would keep the order between members.
+//   Concurrent reads share one round to the leader (core/ensemble/syncs.hpp).
+// - With linearizable=false, a read is answered from this member's copy, and in an ensemble says so in X-Zabd-Stale.
+//   A long poll ignores that.
+// - A read of that state which names a session is answered only if the session is still open after the read.
 //
 // Threads   Used on the admin thread only.
 #pragma once
 
+#include "base/ids.hpp"
 #include "server/admin/router.hpp"
 #include "server/config/config.hpp"
 #include "server/feed/queries.hpp"
@@ -24,9 +27,11 @@ public:
     ReadGate(const server::Config& config, server::Queries& queries) : config_(config), queries_(queries) {}
 
     /// Removes the parameter from the request. Throws BadRequest.
-    [[nodiscard]] bool must_be_linearizable(const Route& route, http::Request& request) const;
+    [[nodiscard]] static bool must_be_linearizable(const Route& route, http::Request& request);
     /// Waits for a read barrier (core/ensemble/read_barriers.hpp). Throws RequestFailed.
     [[nodiscard]] boost::asio::awaitable<void> confirm() const;
+    /// Throws RequestFailed if the session has ended. Does not renew it.
+    [[nodiscard]] boost::asio::awaitable<void> require_open(SessionId session) const;
     void mark_unconfirmed(http::Response& response) const;
 
     /// As the core has last reported it. Only confirm() proves it.

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """The HTTP API beside that of zabd 0.5.0 and etcd's JSON gateway: standalone servers, in turns, and the median counts.
 
-wrk reads or writes one value of 100 bytes over 16 connections; etcd's reads are serializable, as zabd's plain ones are.
+wrk reads or writes one value of 100 bytes over 16 connections; the standalone etcd's reads are serializable.
+Then three members of each serve linearizable reads, one member at a time, and the CPU time of all three counts.
 A watcher is a long poll, or etcd's watch stream. Its delay runs from the sending of a write over HTTP.
 While the most watchers are woken, a ZooKeeper client in another process reads without a pause.
 """
@@ -10,6 +11,7 @@ import abc
 import argparse
 import base64
 import contextlib
+import functools
 import http.client
 import json
 import multiprocessing
@@ -29,16 +31,24 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
+import admin  # noqa: E402
 import harness  # noqa: E402
 import releases  # noqa: E402
 import wire  # noqa: E402
 from admin import OPERATOR, admin_server  # noqa: E402
+from admin_ensemble import AdminEnsemble  # noqa: E402
 from http_sessions import allow_all_open_files  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 ETCD = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "zabd/etcd/usr/bin/etcd")
 VALUE = "v" * 100
 Request = tuple[str, str, str]      # method, target, body
+Members = dict[int, int]            # the pid for each HTTP port
+
+
+def cpu_seconds_of(*pids: int) -> float:
+    return sum(int(task.read_text().split()[0])
+               for pid in pids for task in pathlib.Path(f"/proc/{pid}").glob("task/*/schedstat")) / 1e9
 
 
 class Contestant(abc.ABC):
@@ -63,8 +73,7 @@ class Contestant(abc.ABC):
                             "", request[2]])
 
     def cpu_seconds(self) -> float:
-        return sum(int(task.read_text().split()[0])
-                   for task in pathlib.Path(f"/proc/{self.pid}").glob("task/*/schedstat")) / 1e9
+        return cpu_seconds_of(self.pid)
 
     def resident_kib(self) -> float:
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1024
@@ -84,35 +93,75 @@ class Zabd(Contestant):
         return "GET", f"/api/v1/raw/key?wait_ms=600000&after={self.ask(self.read)['stat']['mzxid']}", ""
 
 
+def start_etcd(ends: contextlib.ExitStack, directory: pathlib.Path, port: int, peer_url: str, *options: str) -> int:
+    url = f"http://{harness.HOST}:{port}"
+    process = ends.enter_context(subprocess.Popen(
+        [ETCD, f"--data-dir={directory}", f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
+         f"--listen-peer-urls={peer_url}", *options], stderr=subprocess.DEVNULL))
+    ends.callback(process.kill)
+    return process.pid
+
+
 class Etcd(Contestant):
     key = {"key": base64.b64encode(b"key").decode()}
     read = "POST", "/v3/kv/range", json.dumps({**key, "serializable": True})
+    linearizable_read = "POST", "/v3/kv/range", json.dumps(key)
     write = "POST", "/v3/kv/put", json.dumps({**key, "value": base64.b64encode(VALUE.encode()).decode()})
     news = b'"events"'
 
     def __init__(self, ends: contextlib.ExitStack, directory: pathlib.Path) -> None:
         self.port = harness.free_port()
-        url = f"http://{harness.HOST}:{self.port}"
-        process = ends.enter_context(subprocess.Popen(
-            [ETCD, f"--data-dir={directory}", f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
-             f"--listen-peer-urls=http://{harness.HOST}:{harness.free_port()}"], stderr=subprocess.DEVNULL))
-        ends.callback(process.kill)
-        self.pid = process.pid
+        self.pid = start_etcd(ends, directory, self.port, f"http://{harness.HOST}:{harness.free_port()}")
         eventually(lambda: harness.listens(self.pid, self.port))
 
     def watch(self) -> Request:
         return "POST", "/v3/watch", json.dumps({"create_request": self.key})
 
 
-def per_cpu_second(server: Contestant, request: Request, seconds: int) -> float:
+def requests_served(port: int, text: str, seconds: int) -> int:
     with tempfile.NamedTemporaryFile("w") as script:
-        print(f"function request() return {json.dumps(server.text_of(request))} end", file=script, flush=True)
-        before = server.cpu_seconds()
+        print(f"function request() return {json.dumps(text)} end", file=script, flush=True)
         report = subprocess.check_output(["wrk", "--threads=1", "--connections=16", f"--duration={seconds}",
-                                          f"--script={script.name}", f"http://{harness.HOST}:{server.port}"], text=True)
+                                          f"--script={script.name}", f"http://{harness.HOST}:{port}"], text=True)
     if "Non-2xx" in report:
         raise SystemExit(f"requests were refused:\n{report}")
-    return int(re.findall(r"(\d+) requests in", report)[0]) / (server.cpu_seconds() - before)
+    return int(re.findall(r"(\d+) requests in", report)[0])
+
+
+def per_cpu_second(server: Contestant, request: Request, seconds: int) -> float:
+    before = server.cpu_seconds()
+    return requests_served(server.port, server.text_of(request), seconds) / (server.cpu_seconds() - before)
+
+
+def three_of_zabd(ends: contextlib.ExitStack, directory: pathlib.Path, program: pathlib.Path) -> Members:
+    ensemble = AdminEnsemble(directory)
+    for number in ensemble.members:
+        ensemble[number].use_program(program)
+    ends.enter_context(ensemble)
+    ensemble.admin(1).http(Zabd.write[0], Zabd.write[1], body=VALUE.encode())
+    return {ensemble.admin(number).admin_port: ensemble[number].pid for number in ensemble.members}
+
+
+def three_of_etcd(ends: contextlib.ExitStack, directory: pathlib.Path) -> Members:
+    peers = {harness.free_port(): f"http://{harness.HOST}:{harness.free_port()}" for _ in range(3)}
+    cluster = ",".join(f"{port}={peer}" for port, peer in peers.items())
+    members = {port: start_etcd(ends, directory / str(port), port, peer, f"--name={port}",
+                                f"--initial-cluster={cluster}", f"--initial-advertise-peer-urls={peer}")
+               for port, peer in peers.items()}
+    for port, pid in members.items():
+        eventually(functools.partial(harness.listens, pid, port))
+        assert admin.http(port, Etcd.write[0], Etcd.write[1], body=Etcd.write[2].encode(), token=None).status == 200
+    return members
+
+
+def report_three_members(zabd: tuple[Members, str], etcd: tuple[Members, str], seconds: int, rounds: int) -> None:
+    def rate(members: Members, text: str) -> float:
+        before = cpu_seconds_of(*members.values())
+        served = sum(requests_served(port, text, seconds) for port in members)
+        return served / (cpu_seconds_of(*members.values()) - before)
+
+    ours, theirs = map(statistics.median, zip(*((rate(*zabd), rate(*etcd)) for _ in range(rounds))))
+    print(f"\nLinearizable reads per CPU-second of three members: zabd {ours:,.0f}, etcd {theirs:,.0f}.")
 
 
 @contextlib.contextmanager
@@ -211,6 +260,12 @@ def main() -> None:
     for row, runs in rows.items():
         medians = (f"{statistics.median(values):,.{1 if row.endswith('ms') else 0}f}" for values in runs.values())
         print(f"| {row} | {' | '.join(medians)} |")
+    with contextlib.ExitStack() as ends:
+        directory = pathlib.Path(ends.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        report_three_members(
+            (three_of_zabd(ends, directory / "zabd", arguments.zabd or harness.zabd_binary()), zabd.text_of(Zabd.read)),
+            (three_of_etcd(ends, directory), servers["etcd"].text_of(Etcd.linearizable_read)),
+            arguments.seconds, arguments.rounds)
 
 
 if __name__ == "__main__":

@@ -58,8 +58,8 @@ zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
     client recipes zabctl data_moves first_mistakes init
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
-    http_conditions http_connections http_reads http_roles http_waiters
     copies evidence unlisted lock_paths ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
+    http_arguments http_conditions http_connections http_reads http_roles http_waiters
     releases released_headers released_input released_output released_programs
     hazards manual reference runner)
 zabd_label(library examples programs service_churn simple_fetched simple_library source_archive subproject)

@@ -19,9 +19,9 @@ LONG_MS = 600_000       # a session that no test outlives
 LONG_SESSIONS = {"maxSessionTimeout": LONG_MS}
 
 
-def children(member: WithAdmin, path: str) -> list[str]:
+def children(member: WithAdmin, path: str, query: str = "") -> list[str]:
     """Their paths in order of creation, without the twins of those that are there; none if there is no such node."""
-    status, node = member.get(f"/api/v1/tree{path}")
+    status, node = member.get(f"/api/v1/tree{path}{query}")
     paths = [item["path"] for item in node["children"]["items"]] if status == 200 else []
     twins = tuple(f"{path}/twin{child.rpartition('/')[2][:GUID_BYTES]}" for child in paths)
     return [child for child in paths if not child.startswith(twins)]

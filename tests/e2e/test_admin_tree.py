@@ -282,8 +282,8 @@ def test_a_member_without_a_quorum_shows_the_tree_and_refuses_writes_soon(tmp_pa
         assert tree.create("/n", data={"format": "text", "value": "x"}).status == 201
         ensemble.kill(*({1, 2, 3} - {here}))
         ensemble.admin(here).await_answer("/api/v1/ensemble", lambda seen: not seen["serving"])
-        assert tree.get("/n")["data"]["value"] == "x"
-        assert [line["path"] for line in export(tree, "/n")] == ["/n"]
+        assert tree.get("/n", "?linearizable=false")["data"]["value"] == "x"
+        assert [line["path"] for line in export(tree, "/n", f"{DEEP}&linearizable=false")] == ["/n"]
         for answer in (tree.set("/n", "y"), tree.create("/m"), tree.ask("DELETE", "/n", "?version=-1"),
                        tree.ask("DELETE", "/n", "?recursive=true")):
             refused(answer, 503, "NotServing")

@@ -53,7 +53,7 @@ def test_a_standalone_server_waits_beside_its_former_data(tmp_path):
     server.write_config(dataLogDir=tmp_path / "log")
     server.launch()
     assert "initialize" not in await_in_status(server, "zabd.old has earlier data")
-    assert server.http("GET", "/api/v1/tree/precious").status == 503
+    assert server.http("GET", "/api/v1/tree/precious?linearizable=false").status == 503
     assert server.stop() == 0
     shutil.move(server.data_dir / "zabd.old", server.data_dir / "zabd")     # into the new one, by mistake
     server.launch()

@@ -375,7 +375,7 @@ def test_a_member_without_a_quorum_ends_its_waits_and_leaves_the_queue_alone(ens
         ensemble.kill(2, 3)
         assert refusal(member.http("GET", f"/api/v1/raw{path}/none?after=absent")) == (503, "NotServing")
         assert refusal(answer_on(wait)) == refusal(holder.ask(member, "POST", "sessions/renew")) == (503, "NotServing")
-    assert children(member, path) == queue
+    assert children(member, path, "?linearizable=false") == queue
 
 
 @contextlib.contextmanager

@@ -53,7 +53,7 @@ def test_raw_values_go_in_and_out_as_they_are(member, path):
     answer = raw(member, path)
     assert (answer.body, answer.headers["content-type"], answer.headers["x-zabd-version"]) == (
         BYTES, "application/octet-stream", "1")
-    assert put(member, f"{path}?version=1").status == 200 and raw(member, path).body == b""
+    assert put(member, f"{path}?version=1&empty=true").status == 200 and raw(member, path).body == b""
     assert refusal(put(member, f"{path}/none?version=-1")) == refusal(raw(member, f"{path}/none")) == (404, "NoNode")
     assert refusal(put(member, path, b"x" * 1_100_000)) == (413, "TooLarge")
 

@@ -88,7 +88,7 @@ def test_a_full_member_gets_a_snapshot_that_breaks_off_once(tmp_path: pathlib.Pa
         with staying_below(LIMIT_MIB * 7 // 10, member, ensemble[other]):     # two trees take over 80%
             member.await_in_log("the snapshot does not fit beside our tree")
             eventually(stall.with_suffix(".reached").exists)
-            assert member.http("GET", "/api/v1/raw/large").status == 503
+            assert member.http("GET", "/api/v1/raw/large?linearizable=false").status == 503
             ensemble.kill(leader)
             stall.unlink()
             member.await_in_log(rf"(?s)the snapshot transfer was interrupted.*recovered zxid=\w+ nodes={nodes} ")

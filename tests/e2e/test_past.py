@@ -236,8 +236,9 @@ def test_the_page_brings_back_nothing_that_it_has_not_shown(server: WithAdmin, c
 def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.Path) -> None:
     with admin_server(tmp_path, snapCount=1) as server:
         create(server, "/a", "/b")
-        assert server.http("POST", "/api/v1/undo/", body={"to": "0x2", "unchanged_since": "0x2"}).status == 409
-        assert server.http("POST", "/api/v1/undo/", body={"to": "0x2"}).json()["steps"] == 1
+        undo = "/api/v1/undo/?root=true"
+        assert server.http("POST", undo, body={"to": "0x2", "unchanged_since": "0x2"}).status == 409
+        assert server.http("POST", undo, body={"to": "0x2"}).json()["steps"] == 1
         create(server, "/b", "/c", "/d", data=bytes(900_000))
         eventually(lambda: "set zabd.archive.directory" in server.http("GET", "/api/v1/past/a?at=0x2").text)
 

@@ -60,6 +60,7 @@ class Sessions : public Command {
             auto page = co_await std::move(asking);
             for (auto& session : page.at("sessions")) sessions.push_back(std::move(session));
             list["total"] = page.at("total");
+            if (page.contains("stale")) list["stale"] = true;
             if (page.contains("missing")) add_missing(list["missing"], page["missing"]);
             cursor = page["next"].is_string() ? "&cursor=" + url_escaped(page["next"].get<std::string>()) : "";
         } while (!cursor.empty() && sessions.size() < limit_);

@@ -335,9 +335,11 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
         Parameters(call.request).finish();
         Body body(call.request.body);
         const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
+        const auto add = body.text("add");
+        if (add == "") throw BadRequest{"add is empty: give a server's line, or leave it out to only remove a server"};
         const auto tls = own_client_tls(services.config);
-        const auto change = ops::scaling::MemberChange::parse(body.text("add").value_or(""),
-                                                              remove ? std::to_string(*remove) : "", tls.has_value());
+        const auto change =
+            ops::scaling::MemberChange::parse(add.value_or(""), remove ? std::to_string(*remove) : "", tls.has_value());
         auto steps = nlohmann::json::array();
         const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
                                             .sync_timeout = kNewServerTimeout,

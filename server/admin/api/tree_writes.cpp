@@ -254,6 +254,7 @@ struct RawWrite {
     std::optional<client::VersionOptions> expected{};  // if it is given, the node must exist
     bool parents = false;
     bool ephemeral = false;
+    bool may_erase = false;  // an empty body may replace data
 };
 
 RawWrite raw_write_of(const Call& call, const WriteCondition& condition) {
@@ -265,6 +266,7 @@ RawWrite raw_write_of(const Call& call, const WriteCondition& condition) {
         write.expected = {.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)), .czxid = czxid};
     write.parents = parameters.flag("parents");
     write.ephemeral = parameters.flag("ephemeral");
+    write.may_erase = parameters.flag("empty");
     parameters.finish();
     if (write.expected && (write.parents || write.ephemeral))
         throw BadRequest{"with version or czxid the node must exist, so parents and ephemeral cannot be used"};
@@ -279,13 +281,19 @@ RawWrite raw_write_of(const Call& call, const WriteCondition& condition) {
 /// nullopt: the node must be created. A request for an ephemeral node overwrites only a node of its own session.
 asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writer, RawWrite write) {
     auto options = write.expected.value_or(client::VersionOptions());
-    if (write.ephemeral) {
-        const auto [error, stat] = co_await writer.exists(write.path, kAsValue);
+    // Clients send an unset variable, an unreadable file and no body at all as an empty body.
+    const bool guarded = write.data.empty() && !write.may_erase;
+    if (write.ephemeral || guarded) {
+        const client::ReadOptions read{.linearizable = guarded};
+        const auto [error, stat] = co_await writer.exists(write.path, read, kAsValue);
         if (error) co_return failure_reply(error, write.path);
+        if (!stat && write.expected) co_return error_reply(wire::ErrorCode::kNoNode, write.path);
         if (!stat) co_return std::nullopt;
-        if (static_cast<SessionId>(stat->ephemeral_owner) != writer.session_id())
+        if (write.ephemeral && static_cast<SessionId>(stat->ephemeral_owner) != writer.session_id())
             co_return error_reply(wire::ErrorCode::kNodeExists, write.path);
-        options.czxid = stat->czxid;
+        if (guarded && stat->data_length != 0)
+            throw BadRequest{write.path + ": the body is empty, but the node has data. To erase them, add empty=true"};
+        if (write.ephemeral) options.czxid = stat->czxid;
     }
     const auto [error, stat] = co_await writer.set(write.path, write.data, options, kAsValue);
     if (!write.expected && (error == client::Errc::kNoNode || error == client::Errc::kBadVersion))

@@ -9,7 +9,9 @@ const PREFIX = new URL('../..', import.meta.url).pathname.slice(0, -1); // the s
 const KEY = `zabd.credentials${PREFIX}`; // another sub-path may lead to another ensemble
 const TIMEOUT_MS = 20000;
 const SLOW_TIMEOUT_MS = 300000;
+const ROOT_ADDRESS = /\/api\/v1\/(tree|acl|import|undo)\/?(\?|$)/;
 const listeners = new Set();
+const stale_listeners = new Set();
 
 export class ApiError extends Error {
     constructor(status, code, message) {
@@ -46,6 +48,9 @@ function keep(value) {
 /// `listener` is called when a request is refused because credentials are missing or wrong.
 export const onRefused = (listener) => listeners.add(listener);
 
+/// `listener` is called after a read that the ensemble could not confirm.
+export const onStale = (listener) => stale_listeners.add(listener);
+
 export function headers() {
     const known = credentials();
     return known ? { Authorization: known.header } : {};
@@ -69,15 +74,20 @@ export function curl(where) {
 
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
-/// With zabd.linearizableReads, a server without a quorum refuses reads. Operators need them most just then.
-export async function get(path, parameters, signal) {
+/// A server without a quorum refuses linearizable reads. Operators need the data most just then, so ask for its own copy.
+async function orOwnCopy(path, parameters, read) {
     try {
-        return await call('GET', address(path, parameters), undefined, signal);
+        return await read(address(path, parameters));
     } catch (error) {
         if (error.code !== 'NotServing') throw error;
-        return call('GET', address(path, { ...parameters, linearizable: false }), undefined, signal);
+        const answer = await read(address(path, { ...parameters, linearizable: false }));
+        stale_listeners.forEach((listener) => listener());
+        return answer;
     }
 }
+
+export const get = (path, parameters, signal) =>
+    orOwnCopy(path, parameters, (where) => call('GET', where, undefined, signal));
 export const post = (path, body) => call('POST', address(path), body);
 export const put = (path, body) => call('PUT', address(path), body);
 export const remove = (path, parameters) => call('DELETE', address(path, parameters));
@@ -94,8 +104,10 @@ export async function download(path, parameters, name) {
 }
 
 /// Reads lines of JSON. Returns the last one, parsed, as `end`, and a Blob of the others as `lines`.
-export async function fetchLines(path, parameters) {
-    const response = await fetch(address(path, parameters), {
+export const fetchLines = (path, parameters) => orOwnCopy(path, parameters, linesAt);
+
+async function linesAt(where) {
+    const response = await fetch(where, {
         headers: headers(),
         credentials: 'omit',
         cache: 'no-store',
@@ -124,6 +136,8 @@ async function call(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
         ? AbortSignal.any([signal, AbortSignal.timeout(timeout_ms)])
         : AbortSignal.timeout(timeout_ms);
     if (method !== 'GET') options.headers['X-Zabd-Request'] = '1';
+    // The server takes an empty path for a slip. In this page it comes from the user's choice of the root.
+    if (method !== 'GET' && ROOT_ADDRESS.test(where)) where += `${where.includes('?') ? '&' : '?'}root=true`;
     if (body instanceof Blob) {
         options.headers['Content-Type'] = 'application/octet-stream';
         options.body = body;

@@ -1,19 +1,22 @@
 // The status line above every view. It shows the ensemble's health as the UI's server sees it. If that server is
-// unreachable, it shows how stale the displayed data is.
+// unreachable, it shows how stale the displayed data is. If it has no quorum, it marks the data as stale.
 //
 // Only this line polls /api/v1/ensemble. Views get the answers through follow().
 
-import { get } from './api.js';
+import { get, onStale } from './api.js';
 import { h } from './dom.js';
 import { ago, duration, shortTime } from './format.js';
 import * as live from './live.js';
 import { poll } from './poll.js';
 
 const REFRESH_MS = 2000;
+const STALE_MS = 10000; // after a read that the ensemble could not confirm
 
 export class HealthLine {
     #text = h('span');
     #time = h('span.quiet', { 'aria-live': 'off' });
+    #stale = h('strong.stale', { hidden: true }, 'The data shown may be stale.');
+    #stale_until = 0;
     #warnings = h('a', { href: '#/overview' });
     #retry = h('button.small', { type: 'button', on: { click: () => live.tryNow() } }, 'Retry now');
     #last = {}; // {ensemble, error}
@@ -21,7 +24,12 @@ export class HealthLine {
     #reading = null;
 
     constructor() {
-        this.element = h('div.health', { role: 'status', hidden: true }, this.#text, this.#time, this.#warnings, this.#retry);
+        const parts = [this.#text, this.#time, this.#stale, this.#warnings, this.#retry];
+        this.element = h('div.health', { role: 'status', hidden: true }, ...parts);
+        onStale(() => {
+            this.#stale_until = Date.now() + STALE_MS;
+            this.#draw();
+        });
         live.on('state', () => this.#draw());
         live.on('role', () => this.refresh());
         setInterval(() => lost() && this.#draw(), 1000);
@@ -62,7 +70,8 @@ export class HealthLine {
         const gone = lost();
         const { level, text, since_ms: since } = this.#last.ensemble?.health ?? {};
         const warnings = gone ? 0 : (this.#last.ensemble?.warnings.length ?? 0);
-        this.element.hidden = !gone && !text;
+        this.#stale.hidden = gone || (this.#last.ensemble?.serving !== false && Date.now() >= this.#stale_until);
+        this.element.hidden = !gone && !text && this.#stale.hidden;
         this.element.dataset.level = gone ? 'lost' : level === 'ok' && warnings > 0 ? 'warning' : level;
         document.documentElement.classList.toggle('disconnected', gone);
         write(this.#text, gone ? `Connection lost: ${live.state.error}` : text);

@@ -25,8 +25,11 @@ const HELD = {
     queue: 'claimed',
 };
 
+// Views poll, and a search for locks is costly. The server caches it only for reads that need not be linearizable.
+const CACHED = { linearizable: false };
+
 /// Reads as many locks as one answer can have.
-export const readLocks = (parameters, signal) => get('/api/v1/locks', { ...parameters, limit: 1000 }, signal);
+export const readLocks = (parameters, signal) => get('/api/v1/locks', { ...parameters, ...CACHED, limit: 1000 }, signal);
 
 export const lockLink = (below) => `#/locks?${new URLSearchParams({ below })}`;
 
@@ -42,7 +45,7 @@ export function open(shell, route) {
     const soon = throttled(250, () => reading.now());
     const reading = poll(4000, async (signal) => {
         try {
-            const answer = await get('/api/v1/locks', { ...ALL, below, limit: 200 }, signal);
+            const answer = await get('/api/v1/locks', { ...ALL, ...CACHED, below, limit: 200 }, signal);
             trouble.replaceChildren();
             draw(answer);
         } catch (error) {

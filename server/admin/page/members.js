@@ -14,7 +14,10 @@ export async function changeMembers(servers) {
         h('option', { value: '' }, 'none'),
         servers.map(({ id, host }) => h('option', { value: String(id) }, `server ${id} (${host})`)),
     );
-    const change = () => ({ add: add.value.trim(), ...(remove.value !== '' && { remove: Number(remove.value) }) });
+    const change = () => ({
+        ...(add.value.trim() !== '' && { add: add.value.trim() }),
+        ...(remove.value !== '' && { remove: Number(remove.value) }),
+    });
     const checked = await formDialog(
         TITLE,
         h(

@@ -18,6 +18,18 @@ test('an edit is reviewed as a difference, then saved', async ({ at }) => {
     expect(await order('get', { path: '/edit/plain' })).toEqual({ data: 'one\n2\nthree\n', version: 2 });
 });
 
+test('the root can be edited too', async ({ at }) => {
+    await order('set', { path: '/', data: 'before' });
+    const page = await at('tree');
+    await press(page, 'Edit');
+    await editor(page, '/').fill('after');
+    await press(page, 'Review');
+    await press(page, 'Save');
+    await expect(data(page)).toContainText('after');
+    await expect.poll(async () => (await order('get', { path: '/' })).data).toBe('after');
+    await order('set', { path: '/', data: '' });
+});
+
 test('the review of a long line shows the changed words without scrolling', async ({ at }) => {
     const hosts = Array.from({ length: 2000 }, (_, i) => `https://pay-${i}.example:8443`);
     const config = (retries, refunds) => JSON.stringify({ retries, hosts, refunds });

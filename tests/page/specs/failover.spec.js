@@ -60,11 +60,17 @@ test('every view says how the ensemble is, until the quorum is lost', async ({ a
     await expect(healthText(page)).toHaveText(`server ${other} is unreachable: one more loss stops writes`);
     await page.getByRole('link', { name: 'Sessions' }).click();
     await expect(healthText(page)).toHaveText(`server ${other} is unreachable: one more loss stops writes`);
+    await expect(health(page).locator('.stale')).toBeHidden();
     await order('kill', { number: stage.leader });
     try {
         await expect(health(page)).toContainText('no quorum: writes are refused');
         await expect(health(page)).toContainText(/since \d\d:\d\d:\d\d/);
+        await expect(health(page).locator('.stale')).toBeVisible();
         await keep(page, 'no-quorum');
+        await page.evaluate(() => {
+            location.hash = '#/tree/app/flags';
+        });
+        await expect(data(page)).toContainText('rollout');
     } finally {
         await order('start', { number: stage.leader });
     }
