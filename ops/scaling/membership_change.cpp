@@ -37,12 +37,18 @@ constexpr Millis kRejoinMax{10'000};
 constexpr Millis kSettleMax{3000};  // for members that are just changing their leader
 
 /// A plain port comes first: it needs no certificate.
+bool asks_plain_port(const wire::EnsembleServer& server, const Options& options) {
+    return server.client && (!options.plain_ports_are_local || is_loopback(server.host));
+}
+
 client::Host host_of(const wire::EnsembleServer& server, const Options& options) {
-    return client_host(server, !server.client).value_or(client::Host{server.host, options.secure_port});
+    const bool plain = asks_plain_port(server, options);
+    const auto in_line = plain || server.secure_client ? client_host(server, !plain) : std::nullopt;
+    return in_line.value_or(client::Host{server.host, options.secure_port});
 }
 
 std::optional<client::Tls> tls_for(const wire::EnsembleServer& server, const Options& options) {
-    return server.client ? std::nullopt : options.tls;
+    return asks_plain_port(server, options) ? std::nullopt : options.tls;
 }
 
 asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server, const Options& options) {

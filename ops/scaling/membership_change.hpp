@@ -36,9 +36,12 @@ struct Options {
     std::function<void(const std::string& line)> report;
     std::optional<client::Tls> tls{};  // to ask servers at their secure ports
     std::uint16_t secure_port = 0;     // of a new server whose line has no client port
-    bool attended = true;              // an operator asks for the change, so the report begins with warnings
-    bool may_rejoin = true;            // remove and add an observer whose promotion is refused, as ZooKeeper needs
-    std::optional<Zxid> version{};     // of the members for which the change was decided
+    /// The servers' plain ports listen on loopback, whatever their lines say, as with TLS in the Helm chart. So those on
+    /// other machines are asked at a secure port.
+    bool plain_ports_are_local = false;
+    bool attended = true;           // an operator asks for the change, so the report begins with warnings
+    bool may_rejoin = true;         // remove and add an observer whose promotion is refused, as ZooKeeper needs
+    std::optional<Zxid> version{};  // of the members for which the change was decided
     std::function<boost::asio::awaitable<bool>()> still_wanted{};  // asked before each step
 };
 

@@ -38,4 +38,8 @@ std::optional<client::Tls> own_client_tls(const server::Config& config) {
                        .check_server_name = own.checks_server_host};
 }
 
+bool has_local_plain_port(const server::Config& config) {
+    return config.secure_port && config.has_plain_port && is_loopback(config.client_address);
+}
+
 }  // namespace zabd::admin

@@ -23,4 +23,7 @@ namespace zabd::admin {
 /// This server presents its own certificate when it probes the secure ports of other servers.
 [[nodiscard]] std::optional<client::Tls> own_client_tls(const server::Config& config);
 
+/// Whether this server has a secure port, and a plain one only for its own machine.
+[[nodiscard]] bool has_local_plain_port(const server::Config& config);
+
 }  // namespace zabd::admin

@@ -239,6 +239,7 @@ asio::awaitable<bool> WantedMembers::apply(const View& view, const ops::scaling:
         .report = [](const std::string& line) { server::log_debug("wanted members: {}", line); },
         .tls = own_client_tls(config),
         .secure_port = config.secure_port.value_or(0),
+        .plain_ports_are_local = has_local_plain_port(config),
         .attended = false,
         .may_rejoin = view.mixed,
         .version = view.members.version,

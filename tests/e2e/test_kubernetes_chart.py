@@ -47,6 +47,16 @@ def test_keys_of_zoo_cfg_are_passed_on_as_they_are_written() -> None:
     assert {"maxClientCnxns=10000000", "extendedTypesEnabled=true", "4lw.commands.whitelist=*"} < set(lines)
 
 
+@pytest.mark.parametrize("tls, plaintext", [
+    ({}, True), ({"secretName": "own"}, False), ({"secretName": "own", "allowPlaintext": True}, True)])
+def test_tls_closes_the_plaintext_port(tls: dict[str, Any], plaintext: bool) -> None:
+    made = pods.manifests(render({"tls": tls, "observers": 1}))
+    for name in ("zabd", "zabd-members", "zabd-observers"):
+        assert (2181 in [port["port"] for port in made["Service", name]["spec"]["ports"]]) == plaintext
+    rules = made["NetworkPolicy", "zabd"]["spec"]["ingress"]
+    assert any({"port": "client"} in rule.get("ports", ()) for rule in rules) == plaintext
+
+
 def test_the_usual_values_reach_voters_and_observers() -> None:
     volume = {"name": "more", "persistentVolumeClaim": {"claimName": "shared"}}
     mount = {"name": "more", "mountPath": "/more"}

@@ -101,7 +101,7 @@ def test_members_are_on_different_nodes(cluster: Kubernetes) -> None:
 @pytest.mark.timed
 def test_an_upgrade_that_brings_tls_does_not_disturb_clients(cluster: Kubernetes, trust: ssl.SSLContext,
                                                              clients: None) -> None:
-    upgrade(cluster, "--set", "tls.secretName=certificates")
+    upgrade(cluster, "--set", "tls.secretName=certificates,tls.allowPlaintext=true")
     cluster.await_rollout("zabd")
     for number in range(3):
         with wire.RawConnection(member(cluster, number).host, 2281, SECONDS) as connection:
@@ -112,7 +112,7 @@ def test_an_upgrade_that_brings_tls_does_not_disturb_clients(cluster: Kubernetes
 @pytest.mark.timed
 def test_members_begin_to_use_tls_without_a_pause(cluster: Kubernetes, trust: ssl.SSLContext, clients: None) -> None:
     for step in ("accept", "prefer", "require"):
-        upgrade(cluster, "--set", f"tls.secretName=certificates,tls.members={step}")
+        upgrade(cluster, "--set", f"tls.secretName=certificates,tls.allowPlaintext=true,tls.members={step}")
         cluster.await_rollout("zabd")
     for number, port in itertools.product(range(3), (2888, 3888)):
         with socket.create_connection((member(cluster, number).host, port), timeout=SECONDS) as connection:

@@ -5,6 +5,8 @@ import datetime
 import json
 import pathlib
 import shutil
+import socket
+import ssl
 import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -14,6 +16,8 @@ import pytest
 import harness
 import namespaces
 import pods
+import wire
+from certificates import Authority
 from control_plane import need, render
 from pods import Network, Pod
 from secured import digest_section
@@ -256,3 +260,37 @@ def test_a_member_with_a_wrong_password_stays_out_and_a_deleted_one_waits_for_it
     check_json_lines(voters.pods[1])
     voters.create(1)
     await_service(voters)
+
+
+@pytest.mark.parametrize("mutual", ("need", "none"))
+def test_with_tls_only_the_pod_itself_reaches_the_plaintext_port(tmp_path: pathlib.Path, mutual: str) -> None:
+    """Without a network policy, and also after scaling, for which the leader must reach the new voter."""
+    need("helm")
+    if not namespaces.available():
+        pytest.skip("no network namespaces here: needs root and ip")
+    authority = Authority(tmp_path, "authority")
+    own = authority.issue("zabd", hosts=["*.zabd-members.default.svc"])
+    files = {"tls.crt": own.certificate.read_bytes(), "tls.key": own.key.read_bytes(),
+             "ca.crt": authority.certificate.read_bytes()}
+    trust = ssl.create_default_context(cafile=str(authority.certificate))
+    trust.load_cert_chain(authority.issue("app").pem)
+
+    def voters(replicas: int) -> StatefulSet:
+        values = {"replicas": replicas, "tls": {"secretName": "own", "clientAuth": mutual}}
+        return StatefulSet(network, tmp_path, manifests=pods.manifests(render(values)), secrets={"own": files})
+
+    with pods.cluster(tmp_path / "cluster", cache_seconds=0) as network:
+        first = voters(2)
+        first.create(0, 1)
+        await_service(first)
+        more = voters(3)
+        more.create(2)
+        await_service(more)
+        eventually(lambda: zabctl(more.pods[2], "config").count(":participant") == 3, more.logs)
+        for number, pod in (first.pods | more.pods).items():
+            assert "zookeeper" in zabctl(pod, "ls", "/") and zabctl(pod, "status", "--named")
+            with pytest.raises(ConnectionRefusedError):
+                socket.create_connection((pod.address, 2181), SECONDS).close()
+            with wire.RawConnection(pod.address, 2281, SECONDS) as link:
+                link.socket = trust.wrap_socket(link.socket, server_hostname=f"zabd-{number}.zabd-members.default.svc")
+                assert link.connect().timeout_ms > 0

@@ -345,7 +345,8 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
                                             .sync_timeout = kNewServerTimeout,
                                             .report = [&](const std::string& line) { steps.push_back(line); },
                                             .tls = tls,
-                                            .secure_port = services.config.secure_port.value_or(0)};
+                                            .secure_port = services.config.secure_port.value_or(0),
+                                            .plain_ports_are_local = has_local_plain_port(services.config)};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
         const auto writer = co_await services.sessions.shared_only(call);

@@ -45,6 +45,8 @@ resources:
 tls:
   # A secret with tls.crt, tls.key and ca.crt, as cert-manager creates it.
   secretName: ""
+  # Whether port 2181 stays open to other pods, as while clients move to TLS.
+  allowPlaintext: false
   # Mutual TLS (mTLS). Whether clients must present a certificate signed by ca.crt: need, want or none.
   clientAuth: need
   # Between members: none, accept, prefer or require. Change a running ensemble by one step at a time.
@@ -104,8 +106,7 @@ metrics:
 # Lets only members reach the quorum and election ports, which have no authentication by default.
 networkPolicy:
   enabled: true
-  # Who may connect to port 2181: a list as in a NetworkPolicy's `from`. Empty: everybody. To leave clients only the
-  # TLS port: [{podSelector: {matchLabels: {app.kubernetes.io/name: zabd}}}]
+  # Who may connect to port 2181, if it is open: a list as in a NetworkPolicy's `from`. Empty: everybody.
   clientsFrom: []
 
 # For the members' pods. The labels by which the chart selects them cannot be changed.

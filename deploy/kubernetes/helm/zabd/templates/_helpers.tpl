@@ -27,6 +27,13 @@ matchExpressions:
 {{- with .Values.restore }}{{ if and (or .bucket .volume .command) (not .done) }}true{{ end }}{{ end }}
 {{- end }}
 
+{{- /* "true" if other pods can connect without TLS, otherwise empty. If not, port 2181 listens on loopback, for zabctl in
+the pod. The server lines keep it, so that turning TLS on is no reconfiguration. To scale, the leader then asks the other
+members at port 2281, for which it needs the trust store. */}}
+{{- define "zabd.plaintext" }}
+{{- if or (not .Values.tls.secretName) .Values.tls.allowPlaintext }}true{{ end }}
+{{- end }}
+
 {{- /* Escapes a value of zoo.cfg for all that reads it: Kubernetes expands dollar signs, the entrypoint splits at
 spaces, and the server expands backslashes. */}}
 {{- define "zabd.text" }}
@@ -47,10 +54,13 @@ quorumListenOnAllIPs=true
 reconfigEnabled=true
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
 {{- if .Values.tls.secretName }}
+{{- if not (include "zabd.plaintext" .) }}
+clientPortAddress=127.0.0.1
+{{- end }}
 secureClientPort=2281
 ssl.keyStore.location=/tls
 ssl.clientAuth={{ .Values.tls.clientAuth }}
-{{- if ne .Values.tls.clientAuth "none" }}
+{{- if or (ne .Values.tls.clientAuth "none") (not (include "zabd.plaintext" .)) }}
 ssl.trustStore.location=/tls
 {{- end }}
 {{- if ne .Values.tls.members "none" }}

@@ -15,12 +15,14 @@ spec:
     - from:
         - podSelector:
             {{- include "zabd.allMembers" . | nindent 12 }}
+    {{- if include "zabd.plaintext" . }}
     - ports:
         - port: client
       {{- with .Values.networkPolicy.clientsFrom }}
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- end }}
     - ports:
         {{- if .Values.tls.secretName }}
         - port: secure-client

@@ -14,9 +14,11 @@ spec:
   selector:
     {{- include "zabd.labels" . | nindent 4 }}
   ports:
+    {{- if include "zabd.plaintext" . }}
     - name: client
       port: 2181
       targetPort: client
+    {{- end }}
     {{- if .Values.tls.secretName }}
     - name: secure-client
       port: 2281
@@ -39,8 +41,10 @@ spec:
   selector:
     {{- include (eq $kind "members" | ternary "zabd.labels" "zabd.observerLabels") . | nindent 4 }}
   ports:
+    {{- if include "zabd.plaintext" . }}
     - name: client
       port: 2181
+    {{- end }}
     {{- if .Values.tls.secretName }}
     - name: secure-client
       port: 2281
