@@ -200,6 +200,12 @@ asio::awaitable<Created> node_of(asio::awaitable<Twins> creation) {
     co_return std::move(created.node);
 }
 
+/// A server would refuse such a name only after the nodes above it have been created.
+bool has_unusable_name(const std::string& path) {
+    const auto closed = path + "/";
+    return path.contains("//") || closed.contains("/./") || closed.contains("/../");
+}
+
 /// Creates the nodes of a path, one at a time. Its paths include the chroot.
 class PathMaker {
 public:
@@ -279,9 +285,11 @@ asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std
 
 asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl,
                                 PathEnd last) {
+    const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
+    if (has_unusable_name(path)) fail(*engine, asked, Errc::kBadArguments);
+    if (acl.empty()) fail(*engine, asked, Errc::kInvalidAcl);
     const RequestMaker below_chroot(engine->chroot());
     const auto [unknown, stat] = co_await send_request<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
-    const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
     if (unknown && unknown != Errc::kNoAuth) fail(*engine, asked, unknown);
     if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer && mode != kDisposable)
         fail(*engine, asked, Errc::kBadArguments);

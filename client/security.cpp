@@ -71,6 +71,8 @@ void Channel::adopt(Channel& other) {
 }
 
 Result<void> Channel::load(const Tls& options) {
+    if (options.certificate.empty() && !options.key.empty())
+        return failure(ErrorKind::kBadConfig, "there is a key, but the name of its certificate is empty");
     if constexpr (kHasSecurity) {
         tls::Options wanted;
         wanted.key_store = {.location = options.certificate, .password = options.password, .key = options.key};

@@ -230,6 +230,39 @@ TEST_CASE("a path is made with all that is above it", "[operations]") {
     });
 }
 
+TEST_CASE("a call with an empty or cut-off path or ACL writes nothing", "[operations]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        const std::vector<std::string> paths{"", "a/b", "/a/b/", "/a//b", "/a/./b", "/a/../b"};
+        for (const auto& path : paths) {
+            const auto child = path + "//c";
+            co_await expect(Errc::kBadArguments, client.ensure_path(path));
+            co_await expect(Errc::kBadArguments, client.ensure_parent(child));
+            const auto created = co_await error_of(client.create(path));
+            const auto set = co_await error_of(client.set(path, "x"));
+            const auto removed = co_await error_of(client.remove(path));
+            CHECK((created && set && removed));
+        }
+        const AclList none;
+        const CreateOptions without_acl{.acl = &none};
+        co_await expect(Errc::kInvalidAcl, client.create("/a", "", without_acl));
+        co_await expect(Errc::kInvalidAcl, client.ensure_path("/a/b", without_acl));
+        co_await expect(Errc::kInvalidAcl, client.ensure_parent("/a/b", without_acl));
+        co_await expect(Errc::kInvalidAcl, client.set_acl("/", none));
+        const auto children = co_await client.children("/");
+        CHECK(children.names.empty());
+    });
+}
+
+TEST_CASE("a private key without its certificate is refused", "[operations]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        const Options options{.tls = Tls{.key = "key.pem"}};
+        co_await expect(Errc::kBadArguments, Client::connect(site.connection_string(), options));
+    });
+}
+
 TEST_CASE("a path is made below nodes that one may not change", "[operations]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
