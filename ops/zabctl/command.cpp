@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "wire/acl_text.hpp"
+#include "znode/path.hpp"
 
 #include <boost/algorithm/string/split.hpp>
 #include <fmt/format.h>
@@ -13,7 +14,7 @@
 namespace zabd::zabctl {
 namespace {
 
-client::Acl parse_entry(const std::string& word) {
+client::Acl parse_entry(const std::string& word, const Output& output) {
     const auto parts = wire::split_acl_word(word);
     if (!parts) {
         throw Failure(kUsage, fmt::format("'{}' is not an ACL; expected scheme:id:cdrwa, such as world:anyone:r", word),
@@ -26,6 +27,10 @@ client::Acl parse_entry(const std::string& word) {
                       {fmt::format("Unknown perm type: {}", unknown)});
     }
     const auto& [scheme, id] = parts->id;
+    if (!output.zkcli() && parts->letters.empty())
+        throw Failure(kUsage, fmt::format("'{}' has no permissions; write some of cdrwa after the last colon", word));
+    if (!output.zkcli() && scheme == "digest" && id.ends_with(':'))
+        throw Failure(kUsage, fmt::format("'{}' has no hash; with --auth, auth::cdrwa stands for your own", word));
     if (scheme == "digest" && from_base64(id.substr(id.find(':') + 1)).value_or("").size() < 16)
         Output(false).warning(
             "a digest entry matches nobody unless it has a hash in place of the password; with --auth, auth::cdrwa "
@@ -103,11 +108,15 @@ CLI::AsNumberWithUnit time_in_seconds() {
     return time;
 }
 
-client::AclList parse_acl(std::string_view text) {
+void require_valid_path(const std::string& path) {
+    if (!znode::valid_path(path)) throw failure_of(make_error_code(client::Errc::kBadArguments), path);
+}
+
+client::AclList parse_acl(std::string_view text, const Output& output) {
     std::vector<std::string> words;
     boost::algorithm::split(words, text, [](char c) { return c == ','; });
     client::AclList acl;
-    for (const auto& word : words) acl.push_back(parse_entry(word));
+    for (const auto& word : words) acl.push_back(parse_entry(word, output));
     return acl;
 }
 

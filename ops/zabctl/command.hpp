@@ -27,6 +27,8 @@ public:
     virtual ~Command() = default;
     /// Declares the flags and arguments and binds them to members of the command.
     virtual void declare(CLI::App& app) = 0;
+    /// Gets the words after the command's name, once they are parsed. Throws Failure (kUsage) if their order is wrong.
+    virtual void check_words(const std::vector<std::string>& /*words*/) const {}
     /// Called once, after parsing. Throws Failure or system_error.
     virtual boost::asio::awaitable<void> run(Context& context) = 0;
 };
@@ -92,6 +94,8 @@ const std::vector<CommandFamily>& command_families();
 inline constexpr const char* kPathType = "PATH";
 inline constexpr const char* kCommandType = "COMMAND";
 inline constexpr const char* kTimeType = "TIME";
+/// Free text, which may be empty. An argument of any other type must not be.
+inline constexpr const char* kDataType = "DATA";
 
 CLI::Option* path_argument(CLI::App& app, std::string& path);
 /// Leaves `path` at its default, "/", if it is not given.
@@ -109,7 +113,11 @@ CLI::AsNumberWithUnit time_in_ms();
 /// Converts the same forms to seconds, for a floating-point option. A plain number means seconds.
 CLI::AsNumberWithUnit time_in_seconds();
 
-/// Parses ACL entries (wire/acl_text.hpp) separated by commas. Throws Failure (kUsage) that names a malformed entry.
-[[nodiscard]] client::AclList parse_acl(std::string_view text);
+/// For a command that does not send the path as it is, so that no server would refuse it. Throws Failure.
+void require_valid_path(const std::string& path);
+
+/// Parses ACL entries (wire/acl_text.hpp) separated by commas. Throws Failure (kUsage) that names a malformed entry,
+/// or one that is cut off. zkCli.sh accepts the latter, so `output` tells the dialect.
+[[nodiscard]] client::AclList parse_acl(std::string_view text, const Output& output);
 
 }  // namespace zabd::zabctl

@@ -8,11 +8,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 namespace zabd::zabctl {
 namespace {
 
+constexpr const char* kConfigVariable = "ZABCTL_CONFIG";
 constexpr const char* kAbout =
     "Command line and interactive shell for zabd and Apache ZooKeeper. Without a command, starts the shell.";
 
@@ -40,6 +42,28 @@ std::string hint_for(const std::string& extra, const CLI::App* parser) {
     if (!parser || !parser->get_option_no_throw("data")) return {};
     if (extra.starts_with('-')) return " (put -- before data that begins with a dash)";
     return " (quote data that contains blanks: 'a b')";
+}
+
+/// An unset variable in a script leaves an empty word, or none, so that an option takes the next one as its value.
+/// Either would silently select the default. An empty path gets its own message later.
+void require_values(const CLI::App& parser) {
+    for (const auto* option : parser.get_options()) {
+        if (option->get_expected_min() == 0) continue;
+        const auto type = option->get_type_name();
+        for (const auto& value : option->results()) {
+            if (value.empty() && type != kDataType && type != kPathType)
+                throw CLI::ValidationError(option->get_name(), "it is empty");
+            if (!option->get_positional() && value.starts_with('-') && parser.get_option_no_throw(value) != nullptr)
+                throw CLI::ValidationError(option->get_name(), "its value is missing before " + value);
+        }
+    }
+}
+
+/// CLI11 treats an empty variable as an unset one, which would select other servers, or drop TLS.
+void require_value_in(const char* variable) {
+    const char* value = std::getenv(variable);
+    if (value != nullptr && *value == '\0')
+        throw Failure(kUsage, fmt::format("{} is empty; give it a value, or unset it", variable));
 }
 
 }  // namespace
@@ -75,7 +99,7 @@ void CommandLine::declare_settings() {
         ->allow_extra_args(false);
     app_.add_option("--config", config_file_,
                     "Configuration file, which can also hold passwords (default: ~/.config/zabctl.conf)")
-        ->envname("ZABCTL_CONFIG");
+        ->envname(kConfigVariable);
     app_.add_option("--tls-ca", keys_["tls-ca"], "Use TLS, and trust the CA certificates in this file");
     app_.add_option("--tls-cert", keys_["tls-cert"], "Use mutual TLS (mTLS) with the client certificate in this file");
     app_.add_option("--tls-key", keys_["tls-key"], "File with the private key, if --tls-cert does not contain it");
@@ -123,6 +147,9 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     if (const auto at = command_index(words); at < words.size() && !find(words[at])) throw unknown_command(words, at);
     try {
         app_.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 expects them in reverse
+        require_values(app_);
+        if (!zkcli_call(typed))
+            for (const auto* parser : app_.get_subcommands()) require_values(*parser);
     } catch (const CLI::CallForHelp&) {
         return {settings_, nullptr, app_.help()};  // of the command, if one is named
     } catch (const CLI::ParseError& error) {
@@ -138,16 +165,23 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     stage_ = Stage::kSettings;
     if (place_ == Place::kProcess) add_stored_settings();
     for (const auto& word : identity_words_) settings_.identities.push_back(parse_identity(word));
+    if (!settings_.zkcli) std::ranges::for_each(settings_.identities, require_password);
     if (settings_.zkcli) static_cast<void>(parse_server(settings_.server));
     stage_ = Stage::kDone;
     Invocation invocation{settings_, nullptr, {}};
     for (std::size_t i = 0; i < parsers_.size(); ++i) {
         if (parsers_[i]->parsed()) invocation.command = std::move(commands_[i]);
     }
+    if (invocation.command)
+        invocation.command->check_words(
+            {words.begin() + static_cast<std::ptrdiff_t>(std::min(command_index(words) + 1, words.size())),
+             words.end()});
     return invocation;
 }
 
 void CommandLine::add_stored_settings() {
+    if (app_.count("--server") == 0) require_value_in(kServerVariable);
+    if (app_.count("--config") == 0) require_value_in(kConfigVariable);
     if (kerberos_) keys_["kerberos"] = "true";
     const auto stored = stored_settings(config_file_, keys_);
     if (app_.count("--server") == 0) settings_.server = stored.server;

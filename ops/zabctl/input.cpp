@@ -27,13 +27,13 @@ std::string read_lines(const std::string& name) {
     return *std::move(text);
 }
 
-bool input_is_piped(std::chrono::milliseconds patience) {
+bool input_is_piped() {
     if (::isatty(STDIN_FILENO) == 1) return false;
     const auto own = input_of(::getpid());
     const bool passed_on = !own.empty() && own == input_of(::getppid());
     if (::lseek(STDIN_FILENO, 0, SEEK_CUR) > 0) return false;  // the list of a `while read` loop
     pollfd input{STDIN_FILENO, POLLIN, 0};
-    if (::poll(&input, 1, static_cast<int>(patience.count())) != 1) return !passed_on;
+    if (::poll(&input, 1, 0) != 1) return !passed_on;
     int bytes = 0;
     return ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
 }

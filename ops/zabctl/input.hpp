@@ -3,7 +3,6 @@
 // Errors    Failure (kFailed).
 #pragma once
 
-#include <chrono>
 #include <string>
 
 namespace zabd::zabctl {
@@ -14,7 +13,7 @@ namespace zabd::zabctl {
 [[nodiscard]] std::string read_lines(const std::string& name);
 
 /// Whether standard input is a pipe with data, or a file that nobody has begun to read. Reads nothing. A pipe that is
-/// still silent after `patience` counts too, unless it is the caller's own input, as under ssh.
-[[nodiscard]] bool input_is_piped(std::chrono::milliseconds patience);
+/// still silent counts too, unless it is the caller's own input, as under ssh.
+[[nodiscard]] bool input_is_piped();
 
 }  // namespace zabd::zabctl

@@ -86,6 +86,11 @@ public:
                                           meant.empty() ? fmt::format("the keys are {}", fmt::join(kOwnKeys, ", "))
                                                         : "did you mean " + meant + "?"));
             }
+            const bool may_be_empty =
+                for_java || key.ends_with("-password") || (key.starts_with("tls-") && key != "tls-ca");
+            if (value.empty() && !may_be_empty)
+                throw Failure(kUsage,
+                              fmt::format("{}:{}: {} is empty; give it a value, or remove the line", file, line, key));
             const bool is_path = key == "tls-ca" || key == "tls-cert" || key == "tls-key" || key == "keytab";
             values_[key] = is_path ? found_from(file, value) : value;
         }
@@ -102,7 +107,11 @@ public:
     }
     /// For keys that turn a protection on: a comment after the value must not leave it off.
     [[nodiscard]] bool is_on(const std::string& key) const {
-        return equal_but_for_case(without_trailing_comment(get(key)), "true");
+        const auto text = get(key, "false");
+        const auto value = without_trailing_comment(text);
+        if (!key.contains('.') && !equal_but_for_case(value, "true") && !equal_but_for_case(value, "false"))
+            throw Failure(kUsage, fmt::format("{}={} is neither true nor false", key, printable(text)));
+        return equal_but_for_case(value, "true");
     }
 
 private:
@@ -118,9 +127,14 @@ std::string password_of(const StoredKeys& keys, const std::string& store) {
 }
 
 std::optional<client::Tls> tls_of(const StoredKeys& keys) {
+    if (!keys.get("tls-key").empty() && keys.get("tls-cert", keys.get("zookeeper.ssl.keyStore.location")).empty())
+        throw Failure(kUsage, "tls-key needs tls-cert, the certificate of that key");
     const bool own =
         !keys.get("tls-ca").empty() || !keys.get("tls-cert").empty() || !keys.get("tls-server-name").empty();
-    if (!own && !keys.is_on("zookeeper.client.secure")) return std::nullopt;
+    if (!own && !keys.is_on("zookeeper.client.secure")) {
+        if (!keys.all().contains("tls-cert")) return std::nullopt;
+        throw Failure(kUsage, "tls-cert is empty, which would turn TLS off; give it a value, or remove the line");
+    }
     return client::Tls{.ca = keys.get("tls-ca", keys.get("zookeeper.ssl.trustStore.location")),
                        .certificate = keys.get("tls-cert", keys.get("zookeeper.ssl.keyStore.location")),
                        .key = keys.get("tls-key"),
@@ -149,7 +163,10 @@ std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
                        .password = keys.get("sasl-password"),
                        .keytab = keys.get("keytab")};
     if (!login.kerberos && login.user.empty()) login = login_in_jaas(keys);
-    if (!login.kerberos && login.user.empty()) return std::nullopt;
+    if (!login.kerberos && login.user.empty()) {
+        if (!keys.get("sasl-password").empty()) throw Failure(kUsage, "sasl-password needs sasl-user");
+        return std::nullopt;
+    }
     const auto realm = keys.get("zookeeper.server.realm");
     const auto usual =
         keys.get("zookeeper.sasl.client.username", "zookeeper") + "/_HOST" + (realm.empty() ? "" : '@' + realm);
@@ -174,11 +191,17 @@ AuthArguments parse_identity(const std::string& word) {
     return {word.substr(0, colon), word.substr(colon + 1)};
 }
 
+void require_password(const AuthArguments& identity) {
+    const auto& text = identity.credentials;
+    if (identity.scheme == "digest" && (text.empty() || text.find(':') == text.size() - 1))
+        throw Failure(kUsage, "the password is empty; digest credentials are user:password");
+}
+
 Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {
     StoredKeys keys;
     keys.add_flags(variable("CLIENT_JVMFLAGS"));
     if (!file.empty()) keys.add_file(file);
-    if (file.empty() && ::access(default_config_file().c_str(), R_OK) == 0) keys.add_file(default_config_file());
+    if (file.empty() && ::access(default_config_file().c_str(), F_OK) == 0) keys.add_file(default_config_file());
     for (const auto& [key, value] : given)
         if (!value.empty()) keys.add(key, value);
     if (const auto kerberos = keys.get("java.security.krb5.conf"); !kerberos.empty())

@@ -20,6 +20,8 @@ struct AuthArguments {
 
 /// Parses "scheme:credentials". Throws Failure (kUsage).
 [[nodiscard]] AuthArguments parse_identity(const std::string& word);
+/// Throws Failure (kUsage) if digest credentials are cut off. A server accepts them, as an identity that anybody can guess.
+void require_password(const AuthArguments& identity);
 
 struct Settings {
     std::string server = kDefaultServer;  // connection string: servers and chroot

@@ -1,6 +1,5 @@
 """What people type and save is understood or refused, and a message names the one cause."""
 
-import os
 import re
 import shlex
 import subprocess
@@ -107,26 +106,16 @@ def test_scripts_and_imports_may_come_from_any_editor(ask, zk, base, encoding, n
         assert zk.get(f"{base}/{name}")[0].decode() == "é"
 
 
-def test_set_empties_a_node_only_if_no_data_was_offered(ask, server, zk, base):
+def test_set_empties_a_node_only_if_it_is_told_to(ask, zk, base):
     zk.set(base, b"old")
     assert f"`zabctl set {base} -f -`" in ask("set", base, stdin=b"new", code=USAGE).err
     ask("multi", "set", base, stdin=b"new", code=USAGE)
     ask("set", base, "-", stdin=b"new", code=USAGE)
-    ask("set", base, "-f", "", code=FAILED)
-    reader, slow_writer = os.pipe()
-    with open(reader) as pipe, open(slow_writer, "w"):
-        assert subprocess.call([binary(), "--server", server.address, "--timeout", "100", "set", base], stdin=pipe,
-                               timeout=SECONDS) == USAGE
+    ask("set", base, "-f", "", code=USAGE)
+    ask("set", base, code=USAGE)
+    assert "standard input is empty" in ask("set", base, "-f", "-", code=USAGE).err
     assert zk.get(base)[0] == b"old"
-    assert "warning" in ask("set", base).err and zk.get(base)[0] == b""
-    assert ask("set", base, "", stdin=b"unrelated").err == ""
-
-
-def test_a_loop_over_a_list_still_empties_its_nodes(server, zk, base, tmp_path):
-    (tmp_path / "list").write_text("".join(zk.create(f"{base}/{name}", b"old") + "\n" for name in "ab"))
-    subprocess.run(["bash", "-ec", 'while read path; do "$@" set $path; done < list', "loop", binary(), "--server",
-                    server.address, *test_zabctl.PATIENT], cwd=tmp_path, check=True)
-    assert zk.get(f"{base}/a")[0] == b""
+    assert ask("set", base, "", stdin=b"unrelated").err == "" and zk.get(base)[0] == b""
 
 
 def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
@@ -139,11 +128,9 @@ def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
     assert zk.get(base)[0] == b"old"
 
 
-def test_an_empty_acl_and_an_extra_field_give_a_warning(ask, zk, base):
-    assert "open to everybody" in ask("create", f"{base}/a", "x", "").err
+def test_an_extra_field_gives_a_warning(ask, zk, base):
     assert "ignored: note" in ask("import", f"{base}/b", stdin=b'{"path": "", "data": "x", "note": "y"}').err
-    for path in (f"{base}/a", f"{base}/b"):
-        assert zk.get(path)[0] == b"x" and zk.get_acls(path)[0] == zk.get_acls("/")[0]
+    assert zk.get(f"{base}/b")[0] == b"x" and zk.get_acls(f"{base}/b")[0] == zk.get_acls("/")[0]
 
 
 @pytest.mark.parametrize("words, code, cause", [

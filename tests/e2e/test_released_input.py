@@ -32,6 +32,10 @@ CORRECTED = {
     "empty path": {"elect '' --id ann -- true",
                    "lock '' --id ann --acl world:anyone:cdrwa --layout both --wait 60 --kill-after 9 -- true x"},
     "without a program": {"elect /b --id ann -- ''", "elect /b --id ann --"},
+    "`set` without data": {"set /a -v 0"},
+    "an empty word": {"create /b x ''", "multi create /b x ''", "export /a -o ''", "tree /a -d ''",
+                      "find /a '' --data x -d 1", "find /a b --data '' -d 1", "find /a b --data x -d ''"},
+    "an ACL in place of the data": {"create /b world:anyone:cdrwa", "multi create /b world:anyone:cdrwa"},
 }
 
 

@@ -48,7 +48,7 @@ class SetAcl : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        const auto acl = parse_acl(words_);
+        const auto acl = parse_acl(words_, context.output);
         auto* client = co_await context.client();
         const client::VersionOptions options{.version = version_};
         client::Stat stat;
@@ -100,10 +100,12 @@ class AddAuth : public Command {
         app.add_option("scheme", identity_.scheme, "Authentication scheme, such as digest")
             ->type_name("SCHEME")
             ->required();
-        app.add_option("credentials", identity_.credentials, "Credentials, such as user:password")->type_name("TEXT");
+        app.add_option("credentials", identity_.credentials, "Credentials, such as user:password")
+            ->type_name(kDataType);
     }
 
     asio::awaitable<void> run(Context& context) override {
+        if (!context.output.zkcli()) require_password(identity_);
         co_await context.add_identity(identity_);
         context.output.show({{"scheme", identity_.scheme}});
     }

@@ -59,6 +59,7 @@ class Bench : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        require_valid_path(path_);
         co_await context.client();  // reports early why there is no connection
         const auto begin = Clock::now();
         const auto end = begin + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds_));

@@ -46,6 +46,9 @@ class DeleteAll : public Command {
             if (wanted_.keeps_root || age_) throw Failure(kUsage, "/ has the server's own nodes: name a node below it");
             throw failure_of(make_error_code(client::Errc::kBadArguments), path);
         }
+        if (path == "/" && !wanted_.keeps_root && !age_ && !context.output.zkcli())
+            throw Failure(kUsage,
+                          fmt::format("/ is the whole chroot {}; add --children to empty it", context.chroot()));
         if (age_) wanted_.before_ms = std::to_underlying(backup::wall_clock()) - age_->count();
         if (dry_run_) wanted_.dry_run = [this](const auto& node) { note(node); };
         auto* client = co_await context.client();

@@ -131,7 +131,7 @@ class RunUnderLock : public Command {
             ->type_name("-- PROGRAM ARGUMENTS...")
             ->check(not_empty());
         app.add_option("--id", identifier_, "Name of this client in the list of contenders (default: the host name)")
-            ->type_name("TEXT");
+            ->type_name(kDataType);
         app.add_option("--layout", layout_, "Client libraries that the lock nodes are compatible with (default: both)")
             ->type_name("{both,curator,kazoo}")
             ->check(CLI::IsMember({"both", "curator", "kazoo"}).description(""));
@@ -150,14 +150,23 @@ class RunUnderLock : public Command {
         app.prefix_command()->fallthrough(false)->callback([this, &app] { arguments_ = app.remaining(); });
     }
 
+    /// If the path is missing, the parser takes the program for it, and the program's first argument for the program.
+    void check_words(const std::vector<std::string>& words) const override {
+        const auto mark = std::ranges::find(words, "--");
+        const std::vector<std::string> after(mark == words.end() ? mark : mark + 1, words.end());
+        if (command_words() != after)
+            throw Failure(kUsage, "expected one path, then --, and then the program; nothing was run");
+        if (mark != words.end() && (after.empty() || after.front().empty() || after.front() == "--"))
+            throw Failure(kUsage, "the program after -- is missing");
+    }
+
     asio::awaitable<void> run(Context& context) override {
         const recipes::LockOptions of_lock{.identifier = identifier_,
                                            .flavor = flavor(),
-                                           .acl = acl_ ? parse_acl(*acl_) : client::AclList(),
+                                           .acl = acl_ ? parse_acl(*acl_, context.output) : client::AclList(),
                                            .container_parents = container_parents_};
         const auto words = command_words();
-        if (path_.empty()) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
-        if (words.empty() && !arguments_.empty()) throw Failure(kUsage, "the program after -- is missing");
+        require_valid_path(path_);
         std::optional<JobSignals> signals;
         if (!words.empty()) signals.emplace();
         auto* client = co_await context.client();

@@ -43,8 +43,7 @@ Part add_as(const Context& context, client::Multi& multi, std::vector<std::strin
     auto whole_path = operation.path;
     if constexpr (std::is_same_v<Operation, CreateOperation>) whole_path += operation.sequential ? "0" : "";
     if (!znode::valid_path(whole_path)) throw operation.explain(make_error_code(client::Errc::kBadArguments));
-    if constexpr (std::is_same_v<Operation, SetOperation>) operation.check_data(context);
-    operation.add_to(multi);
+    operation.add_to(multi, context);
     return {name, [operation](const std::string& created) { return operation.result_text(created); },
             [operation](const auto& error) { return operation.explain(error); }};
 }

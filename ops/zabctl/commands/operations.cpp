@@ -6,10 +6,14 @@
 #include "ops/zabctl/input.hpp"
 #include "ops/zabctl/shell/shell.hpp"
 #include "recipes/paths.hpp"
+#include "wire/acl_text.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
 
 namespace zabd::zabctl {
 namespace {
@@ -23,6 +27,13 @@ Failure failure_of_child(const boost::system::error_code& error, const std::stri
                : usual;
 }
 
+bool reads_as_acl(std::string_view text) {
+    constexpr std::array<std::string_view, 6> kSchemes{"world", "auth", "digest", "ip", "sasl", "x509"};
+    const auto word = wire::split_acl_word(text);
+    return word && std::ranges::count(kSchemes, word->id.scheme) != 0 &&
+           wire::parse_permissions(word->letters).value_or(0) != 0;
+}
+
 }  // namespace
 
 void DataArgument::declare(CLI::App& app) {
@@ -30,7 +41,7 @@ void DataArgument::declare(CLI::App& app) {
     auto* argument = app.add_option_function<std::string>(
                             "data", [this](const std::string& word) { data = word; },
                             "Data of the node; put -- before data that begins with a dash")
-                         ->type_name("TEXT");
+                         ->type_name(kDataType);
     app.add_option_function<std::string>(
            "-f,--file", [this](const std::string& word) { file = word; },
            "Read the data from a file; - means standard input")
@@ -43,11 +54,10 @@ std::string DataArgument::read() const { return file ? read_file(*file) : data.v
 void CreateOperation::declare(CLI::App& app) {
     path_argument(app, path);
     data.declare(app);
-    app.add_option("acl", acl_words, "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")
-        ->type_name("ACL")
-        ->each([](const std::string& words) {
-            if (words.empty()) Output(false).warning("an empty ACL means open to everybody");
-        });
+    app.add_option_function<std::string>(
+           "acl", [this](const std::string& words) { acl_words = words; },
+           "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")
+        ->type_name("ACL");
     app.add_flag("-s,--sequential", sequential, "Sequential node: the server appends an increasing number to the name");
     auto* of_session = app.add_flag("-e,--ephemeral", ephemeral, "Ephemeral node: deleted when the session ends");
     auto* of_children =
@@ -63,7 +73,7 @@ void CreateOperation::declare(CLI::App& app) {
         ->excludes(of_children);
 }
 
-client::CreateOptions CreateOperation::options(client::AclList& acl) const {
+client::CreateOptions CreateOperation::options(client::AclList& acl, const Output& output) const {
     using client::CreateMode;
     client::CreateOptions options;
     options.ttl = client::Millis(ttl_ms);
@@ -72,16 +82,20 @@ client::CreateOptions CreateOperation::options(client::AclList& acl) const {
                    : ttl_ms > 0 ? (sequential ? CreateMode::kPersistentSequentialTtl : CreateMode::kPersistentTtl)
                    : sequential ? CreateMode::kPersistentSequential
                                 : CreateMode::kPersistent;
-    if (!acl_words.empty()) {
-        acl = parse_acl(acl_words);
+    if (acl_words) {
+        acl = parse_acl(*acl_words, output);
         options.acl = &acl;
+    } else if (data.data && !output.zkcli() && reads_as_acl(*data.data)) {
+        throw Failure(kUsage,
+                      "the data is an ACL, which would not protect the node; put '' before it for no data, or "
+                      "an ACL after it if it is the data");
     }
     return options;
 }
 
-void CreateOperation::add_to(client::Multi& multi) const {
+void CreateOperation::add_to(client::Multi& multi, const Context& context) const {
     client::AclList acl;
-    multi.create(path, data.read(), options(acl));
+    multi.create(path, data.read(), options(acl, context.output));
 }
 
 Failure CreateOperation::explain(const boost::system::error_code& error) const {
@@ -109,20 +123,23 @@ void SetOperation::declare(CLI::App& app) {
     version_option(app, version);
 }
 
-void SetOperation::add_to(client::Multi& multi) const { multi.set(path, data.read(), version); }
+void SetOperation::add_to(client::Multi& multi, const Context& context) const {
+    multi.set(path, read_data(context), version);
+}
 
-void SetOperation::check_data(const Context& context) const {
-    if (data.data == "-" && !context.shell && input_is_piped({}))
+std::string SetOperation::read_data(const Context& context) const {
+    if (data.data == "-" && !context.shell && input_is_piped())
         throw Failure(kUsage, "nothing was changed; write -f - to read the data from standard input");
-    if (!data.missing()) return;
     const auto command = fmt::format("{}set {}", context.shell ? "" : "zabctl ", shell_word(path));
-    if (context.output.zkcli() || (context.shell && context.shell->interactive()))
-        throw Failure(kUsage, fmt::format("the data is missing; `{} ''` empties the node", command));
-    if (!context.shell && input_is_piped(context.settings.timeout))
+    if (data.missing())
         throw Failure(kUsage, fmt::format("the data is missing, so nothing was changed; `{0} -f -` reads it from "
                                           "standard input, and `{0} ''` empties the node",
                                           command));
-    context.output.warning(fmt::format("without data, this empties the node; write `{} ''` if you mean that", command));
+    auto bytes = data.read();
+    if (data.file == "-" && bytes.empty())  // the program before the pipe may have failed
+        throw Failure(
+            kUsage, fmt::format("standard input is empty, so nothing was changed; `{} ''` empties the node", command));
+    return bytes;
 }
 
 Failure DeleteOperation::explain(const boost::system::error_code& error) const { return failure_of_child(error, path); }
@@ -132,13 +149,13 @@ void DeleteOperation::declare(CLI::App& app) {
     version_option(app, version);
 }
 
-void DeleteOperation::add_to(client::Multi& multi) const { multi.remove(path, version); }
+void DeleteOperation::add_to(client::Multi& multi, const Context&) const { multi.remove(path, version); }
 
 void CheckOperation::declare(CLI::App& app) {
     path_argument(app, path);
     version_option(app, version);
 }
 
-void CheckOperation::add_to(client::Multi& multi) const { multi.check(path, version); }
+void CheckOperation::add_to(client::Multi& multi, const Context&) const { multi.check(path, version); }
 
 }  // namespace zabd::zabctl

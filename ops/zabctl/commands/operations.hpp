@@ -29,16 +29,17 @@ struct DataArgument {
 struct CreateOperation {
     std::string path;
     DataArgument data;
-    std::string acl_words;
+    std::optional<std::string> acl_words;
     bool sequential = false;
     bool ephemeral = false;
     bool container = false;
     std::int64_t ttl_ms = 0;
 
     void declare(CLI::App& app);
-    /// The options point to `acl`, which must outlive them. Throws Failure (kUsage) if the ACL is malformed.
-    [[nodiscard]] client::CreateOptions options(client::AclList& acl) const;
-    void add_to(client::Multi& multi) const;
+    /// The options point to `acl`, which must outlive them. Throws Failure (kUsage) if the ACL is malformed, or
+    /// stands in the place of the data.
+    [[nodiscard]] client::CreateOptions options(client::AclList& acl, const Output& output) const;
+    void add_to(client::Multi& multi, const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const;
     [[nodiscard]] std::string result_text(const std::string& created) const { return "Created " + created; }
 };
@@ -49,10 +50,9 @@ struct SetOperation {
     std::int32_t version = client::kAnyVersion;
 
     void declare(CLI::App& app);
-    void add_to(client::Multi& multi) const;
-    /// Without data, the node would be emptied. That is allowed, with a warning, only where scripts of earlier releases
-    /// do it.
-    void check_data(const Context& context) const;
+    void add_to(client::Multi& multi, const Context& context) const;
+    /// Throws Failure (kUsage) if the data are missing, so that only '' or an empty file empties a node.
+    [[nodiscard]] std::string read_data(const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Set " + path; }
 };
@@ -62,7 +62,7 @@ struct DeleteOperation {
     std::int32_t version = client::kAnyVersion;
 
     void declare(CLI::App& app);
-    void add_to(client::Multi& multi) const;
+    void add_to(client::Multi& multi, const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const;
     [[nodiscard]] std::string result_text(const std::string&) const { return "Deleted " + path; }
 };
@@ -72,7 +72,7 @@ struct CheckOperation {
     std::int32_t version = client::kAnyVersion;
 
     void declare(CLI::App& app);
-    void add_to(client::Multi& multi) const;
+    void add_to(client::Multi& multi, const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Checked " + path; }
 };

@@ -160,6 +160,7 @@ class SetQuota : public Command {
             throw Failure(kUsage, "setquota needs at least one of -n, -b, -N, -B",
                           {"org.apache.commons.cli.MissingOptionException: Missing required option: [-n num soft "
                            "quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota]"});
+        if (!context.output.zkcli()) require_valid_path(path_);
         auto* client = co_await context.root_client();
         const auto path = context.chroot() + path_;
         if (path == "/" || path == "/zookeeper" || path.starts_with("/zookeeper/")) {
@@ -197,6 +198,7 @@ class ListQuota : public Command {
     void declare(CLI::App& app) override { path_argument(app, path_); }
 
     asio::awaitable<void> run(Context& context) override {
+        if (!context.output.zkcli()) require_valid_path(path_);
         auto* client = co_await context.root_client();
         const auto path = context.chroot() + path_;
         const auto limits = co_await read_quota(*client, limits_path(path));
@@ -228,6 +230,7 @@ class DeleteQuota : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        if (!context.output.zkcli()) require_valid_path(path_);
         auto* client = co_await context.root_client();
         const auto path = context.chroot() + path_;
         const auto limits = limits_path(path);

@@ -3,6 +3,7 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/operations.hpp"
 #include "ops/zabctl/input.hpp"
+#include "znode/path.hpp"
 
 namespace zabd::zabctl {
 namespace {
@@ -21,13 +22,15 @@ class Create : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         client::AclList acl;
-        auto options = operation_.options(acl);
+        auto options = operation_.options(acl, context.output);
         options.null_data = context.output.zkcli() && operation_.data.missing();
-        if (operation_.data.missing() && !context.shell && !context.output.zkcli() && input_is_piped({}))
+        if (operation_.data.missing() && !context.shell && !context.output.zkcli() && input_is_piped())
             context.output.warning("the node is created without data; -f - reads it from standard input");
         const auto data = operation_.data.read();
         auto* client = co_await context.client();
         const auto& path = operation_.path;
+        if (parents_ && !znode::valid_path(operation_.sequential ? path + "0" : path))
+            throw operation_.explain(make_error_code(client::Errc::kBadArguments));
         const auto parent = path.substr(0, path.rfind('/'));
         if (parents_ && !parent.empty()) co_await at(parent, client->ensure_parent(path, {.acl = options.acl}));
         const auto [error, created] = co_await client->create(path, data, options, client::kAsValue);
@@ -53,8 +56,8 @@ class Set : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        operation_.check_data(context);
-        const auto data = base64_ ? from_base64(operation_.data.read()) : operation_.data.read();
+        const auto given = operation_.read_data(context);
+        const auto data = base64_ ? from_base64(given) : given;
         if (!data) throw Failure(kUsage, "with -b, the data must be base64");
         client::VersionOptions options;
         options.version = operation_.version;
