@@ -20,6 +20,8 @@ namespace asio = boost::asio;
 using client::Errc;
 
 constexpr std::size_t kExamplesMax = 5;
+constexpr const char* kBehindHint =
+    ". If numbers may repeat, add --allow-counters-behind, or allow_counters_behind over HTTP";
 
 /// Ids and Unix times end with ten digits too. So a number far above the parent's counter needs more evidence.
 std::optional<std::int64_t> sequence_number_of(std::string_view path, const NeededCounter& parent) {
@@ -94,11 +96,12 @@ asio::awaitable<void> CounterAdvancer::advance(NeededCounters::ByPath needed, st
     for (const auto& gap : gaps) {
         if (gap.refusal == Errc::kNoNode) continue;
         if (gap.refusal) {
-            note_behind(gap.path, needed, "cannot create and delete a child: " + gap.refusal.message());
+            note_behind(gap.path, needed.at(gap.path), gap.now,
+                        "cannot create and delete a child: " + gap.refusal.message());
         } else if (gap.granted < gap.whole) {
-            note_behind(
-                gap.path, needed,
-                fmt::format("by {}; all counters together advance by at most {}", gap.whole - gap.granted, budget_));
+            note_behind(gap.path, needed.at(gap.path), gap.now + gap.granted,
+                        fmt::format("by {}; all counters together advance by at most {}", gap.whole - gap.granted,
+                                    options_.budget));
         }
     }
 }
@@ -113,12 +116,13 @@ asio::awaitable<std::vector<CounterAdvancer::Gap>> CounterAdvancer::measure(cons
         const auto found = co_await look_up(tree_.client, std::move(paths));
         for (const auto& node : found) {
             if (node.error && !concerns_one_node(node.error)) throw Failure{node.error, node.path, "", effect};
-            if (node.error == Errc::kNoAuth) note_behind(node.path, needed, "its ACL forbids reading the counter");
             const auto& counter = needed.at(node.path);
+            if (node.error == Errc::kNoAuth)
+                note_behind(node.path, counter, counter.children, "its ACL forbids reading the counter");
             if (node.error || (counter.of_container && node.stat.num_children == 0)) continue;
             const auto now = creations_of(node.stat);
             if (now < counter.value())
-                gaps.push_back({node.path, std::max(counter.above_names, now) - now, counter.value() - now});
+                gaps.push_back({node.path, std::max(counter.above_names, now) - now, counter.value() - now, now});
         }
     }
     co_return gaps;
@@ -129,7 +133,7 @@ void CounterAdvancer::grant(std::vector<Gap>& gaps) {
         std::ranges::stable_sort(gaps, {}, goal);
         for (auto& gap : gaps) {
             const auto more = gap.*goal - gap.granted;
-            if (more > budget_ - spent_) continue;
+            if (more > options_.budget - spent_) continue;
             gap.granted += more;
             spent_ += more;
         }
@@ -164,19 +168,36 @@ asio::awaitable<void> CounterAdvancer::write(std::vector<Gap>& gaps, const std::
     }
 }
 
-void CounterAdvancer::note_behind(const std::string& path, const NeededCounters::ByPath& needed,
+void CounterAdvancer::note_behind(const std::string& path, const NeededCounter& needed, std::int64_t reached,
                                   const std::string& why) {
+    if (failed_.empty() && reached < needed.required()) failed_ = path;
     if (++behind_ <= kExamplesMax)
-        examples_.push_back(fmt::format("{} ({}) needs {}", printable(path), why, needed.at(path).value()));
+        examples_.push_back(fmt::format("{} ({}) needs {}", printable(path), why, needed.value()));
 }
 
-std::optional<std::string> CounterAdvancer::warning() const {
+std::optional<std::string> CounterAdvancer::finish(const std::string& effect) const {
     if (behind_ == 0) return std::nullopt;
-    return fmt::format(
+    auto text = fmt::format(
         "the sequence counters of {} nodes stay behind, so sequential creates there may reuse numbers or fail: {}{}. "
         R"(To advance one, pipe {{"path":"","sequence_counter":N}} into `zabctl import PATH --existing skip )"
         "--advance-max N`, or import offline with `zabd import --tree`",
         behind_, fmt::join(examples_, ", "), behind_ > examples_.size() ? " and others" : "");
+    if (failed_.empty() || options_.may_stay_behind) return text;
+    throw Failure{Errc::kBadArguments, failed_, text + kBehindHint, effect};
+}
+
+Failure over_budget(const std::string& path, std::int64_t steps, const CounterOptions& options) {
+    return {Errc::kBadArguments, path,
+            fmt::format("the sequence counters, above all that of {}, must advance by {}, but the limit is {}. Raise "
+                        "zabctl's --advance-max, or import offline with `zabd import --tree`{}",
+                        printable(path), steps, options.budget, kBehindHint)};
+}
+
+Failure counter_refused(const std::string& path, std::error_code error) {
+    return {error == Errc::kNoAuth ? error : make_error_code(Errc::kBadArguments), path,
+            fmt::format("the sequence counter of {} cannot advance, which needs reading the node, and creating and "
+                        "deleting a child: {}{}",
+                        printable(path), error.message(), kBehindHint)};
 }
 
 }  // namespace zabd::ops::subtree

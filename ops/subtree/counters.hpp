@@ -7,7 +7,8 @@
 //             to passing the children's numbers, and to small gaps before large ones.
 //           - A gap is measured on the server, so an interrupted run can be repeated.
 //           - A container without children is left alone, because the server would delete it afterwards.
-// Errors    A counter that the budget, an ACL or a quota keeps behind gives a warning. Other errors throw Failure.
+// Errors    Failure. If the budget, an ACL or a quota keeps a counter behind, the others still advance, and finish()
+//           throws. It only warns if the caller allows that, or if just a name suggests the higher number.
 #pragma once
 
 #include "ops/subtree/node_steps.hpp"
@@ -25,6 +26,11 @@ struct NeededCounter {
     bool of_container = false;
 
     [[nodiscard]] std::int64_t value() const { return std::max({of_source.value_or(0), above_names, children}); }
+    /// The part of value() that is no guess: ids and Unix times end with ten digits too.
+    [[nodiscard]] std::int64_t required() const {
+        constexpr std::int64_t kTenDigits = 1'000'000'000;
+        return of_source.value_or(above_names <= kTenDigits ? above_names : 0);
+    }
 };
 
 class NeededCounters {
@@ -52,22 +58,31 @@ private:
     std::size_t bytes_added_ = 0;  // since the last take
 };
 
+struct CounterOptions {
+    std::int64_t budget = 1'000'000;
+    bool may_stay_behind = false;
+};
+
+/// For a check before the first write: the counters need `steps`, which is above the budget. `path` needs the most.
+[[nodiscard]] Failure over_budget(const std::string& path, std::int64_t steps, const CounterOptions& options);
+/// The same, if the server refuses to advance that counter.
+[[nodiscard]] Failure counter_refused(const std::string& path, std::error_code error);
+
 class CounterAdvancer {
 public:
-    static constexpr std::int64_t kDefaultBudget = 1'000'000;
-
-    explicit CounterAdvancer(Tree& tree, std::int64_t budget = kDefaultBudget) : tree_(tree), budget_(budget) {}
+    CounterAdvancer(Tree& tree, const CounterOptions& options) : tree_(tree), options_(options) {}
 
     /// Call it once the nodes and their children are written. `effect` says so in a Failure.
     boost::asio::awaitable<void> advance(NeededCounters::ByPath needed, std::string effect);
-    /// About all counters that have stayed behind.
-    [[nodiscard]] std::optional<std::string> warning() const;
+    /// Throws, or returns a warning, if counters have stayed behind.
+    [[nodiscard]] std::optional<std::string> finish(const std::string& effect) const;
 
 private:
     struct Gap {
         std::string path;
         std::int64_t to_names = 0;  // at most `whole`
         std::int64_t whole = 0;
+        std::int64_t now = 0;
         std::int64_t granted = 0;
         std::error_code refusal{};
     };
@@ -75,12 +90,14 @@ private:
     boost::asio::awaitable<std::vector<Gap>> measure(const NeededCounters::ByPath& needed, const std::string& effect);
     void grant(std::vector<Gap>& gaps);
     boost::asio::awaitable<void> write(std::vector<Gap>& gaps, const std::string& effect);
-    void note_behind(const std::string& path, const NeededCounters::ByPath& needed, const std::string& why);
+    void note_behind(const std::string& path, const NeededCounter& needed, std::int64_t reached,
+                     const std::string& why);
 
     Tree& tree_;
-    const std::int64_t budget_;
+    const CounterOptions options_;
     std::int64_t spent_ = 0;
     std::size_t behind_ = 0;
+    std::string failed_;                 // the first node whose counter is below required()
     std::vector<std::string> examples_;  // the first few of them
 };
 

@@ -57,12 +57,12 @@ Result<std::unique_ptr<std::istream>> seekable_copy(std::istream& pipe) {
 
 }  // namespace
 
-Result<ExportFile> ExportFile::open(const std::string& name, std::string root) {
+Result<ExportFile> ExportFile::open(const std::string& name, std::string root, Incomplete incomplete) {
     auto in = std::make_unique<std::istream>(std::cin.rdbuf());
     if (name != "-") in = std::make_unique<std::ifstream>(name, std::ios::binary);
     if (!*in) return failure(ErrorKind::kBadConfig, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
     if (in->tellg() < 0) in = ZABD_TRY(seekable_copy(*in));
-    return ExportFile(std::move(in), std::move(root));
+    return ExportFile(std::move(in), std::move(root), incomplete);
 }
 
 Result<std::optional<ExportedNode>> ExportFile::next() {
@@ -82,7 +82,7 @@ void ExportFile::rewind() {
     in_->clear();
     in_->seekg(start_);
     decoder_ = {};
-    reader_ = {};
+    reader_ = ExportReader(incomplete_);
 }
 
 Result<std::optional<std::string>> ExportFile::next_line() {

@@ -16,22 +16,27 @@ namespace zabd::ops::subtree {
 class ExportFile {
 public:
     /// "-": standard input. The exported root gets the path `root`.
-    [[nodiscard]] static Result<ExportFile> open(const std::string& name, std::string root);
+    [[nodiscard]] static Result<ExportFile> open(const std::string& name, std::string root, Incomplete incomplete);
 
-    /// With its new, absolute path. nullopt: the export has ended, and is complete.
+    /// With its new, absolute path. nullopt: the export has ended, and is acceptable.
     [[nodiscard]] Result<std::optional<ExportedNode>> next();
     void rewind();
     /// About the lines since the last rewind().
     [[nodiscard]] std::optional<std::string> warning() const { return reader_.warning(); }
 
 private:
-    ExportFile(std::unique_ptr<std::istream> in, std::string root)
-        : in_(std::move(in)), start_(in_->tellg()), root_(std::move(root)) {}
+    ExportFile(std::unique_ptr<std::istream> in, std::string root, Incomplete incomplete)
+        : in_(std::move(in)),
+          start_(in_->tellg()),
+          root_(std::move(root)),
+          incomplete_(incomplete),
+          reader_(incomplete) {}
     Result<std::optional<std::string>> next_line();
 
     std::unique_ptr<std::istream> in_;
     std::streampos start_;
     std::string root_;
+    Incomplete incomplete_;
     LineDecoder decoder_;
     ExportReader reader_;
 };

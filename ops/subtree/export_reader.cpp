@@ -160,8 +160,8 @@ std::string misspelt_field(const json& line, const std::string& name, const json
 /// Adds the fields without an effect to `ignored`. All fields but the path have a default, so a misspelt one would
 /// empty the node or open it to everybody.
 void check_fields(const json& line, std::set<std::string>& ignored) {
-    constexpr std::array kFields{"path", "data",   "data_base64",      "null",       "acl",
-                                 "kind", "ttl_ms", "sequence_counter", "source_stat"};
+    constexpr std::array kFields{"path", "data",   "data_base64",      "null",        "acl",
+                                 "kind", "ttl_ms", "sequence_counter", "source_stat", "end_line"};
     const auto ignore = [&](std::string_view name) {
         if (ignored.size() <= kFieldsNamedMax) ignored.insert(printable(name));
     };
@@ -215,14 +215,11 @@ void read_http_stat(const json& line, ExportedNode& node) {
     }
 }
 
-std::optional<ExportedNode> node_of_http(const json& line, const std::string& root) {
+ExportedNode node_of_http(const json& line, const std::string& root) {
     const auto& path = string_of(line, "path");
     check_path(path);
     if (!znode::is_at_or_below(path, root))
         throw BadLine(fmt::format("{} is not below {}, the first node", printable(path), printable(root)));
-    if (root == "/" && znode::is_at_or_below(path, znode::kSystemPath)) return std::nullopt;
-    if (line.contains("stat") && line.at("stat").is_null())
-        throw BadLine(fmt::format("the export lacks {}, whose ACL did not permit reading", printable(path)));
     if (!line.contains("acl")) throw BadLine("the export has no ACLs: export with acl=true");
     ExportedNode node;
     if (path != root) node.path = path.substr(root == "/" ? 0 : root.size());
@@ -250,28 +247,47 @@ Result<std::optional<ExportedNode>> ExportReader::read_line(std::string_view lin
 
 std::optional<ExportedNode> ExportReader::node_in(std::string_view text) {
     const auto line = json::parse(text, nullptr, false);
-    if (!line.is_object())
-        throw BadLine(
-            "not a JSON object: the export is cut off, or this is not an export, which has one object per line");
+    if (cut_) throw BadLine("the line before this one is not a JSON object");
     if (ended_) throw BadLine("there is more after the end line");
-    if (http_root_ && flag_of(line, "end")) {
+    if (!line.is_object()) {
+        if (nodes_ == 0) throw BadLine("not a JSON object: an export has one object per line");
+        note_incomplete("not a JSON object: the export is cut off or damaged");
+        cut_ = true;
+        return std::nullopt;
+    }
+    if (!line.contains("path") && flag_of(line, "end")) {
         const auto count = member_of(line, "nodes", json::value_t::number_unsigned).get<std::size_t>();
-        if (count != nodes_) throw BadLine(fmt::format("the export had {} nodes, but {} are here", count, nodes_));
+        if (count != nodes_) note_incomplete(fmt::format("the export had {} nodes, but {} are here", count, nodes_));
+        // The format of HTTP has a line for each hidden node, and those in /zookeeper do not count.
+        if (!http_root_ && flag_of(line, "hidden_by_acls"))
+            note_incomplete("the export lacks nodes whose ACL did not permit reading");
         ended_ = true;
         return std::nullopt;
     }
     if (++nodes_ == 1 && line.contains("stat")) http_root_ = string_of(line, "path");
-    if (http_root_) return node_of_http(line, *http_root_);
-    if (line.contains("stat")) throw BadLine("the format is not that of the first node");
-    check_fields(line, ignored_);
-    return node_of_zabctl(line);
+    has_end_line_ = has_end_line_ || http_root_ || flag_of(line, "end_line");
+    if (!http_root_) {
+        if (line.contains("stat")) throw BadLine("the format is not that of the first node");
+        check_fields(line, ignored_);
+        return node_of_zabctl(line);
+    }
+    const auto& path = string_of(line, "path");
+    if (*http_root_ == "/" && znode::is_at_or_below(path, znode::kSystemPath)) return std::nullopt;
+    if (!line.contains("stat") || !line.at("stat").is_null()) return node_of_http(line, *http_root_);
+    note_incomplete(fmt::format("the export lacks {}, whose ACL did not permit reading", printable(path)));
+    return std::nullopt;
+}
+
+void ExportReader::note_incomplete(const std::string& why) const {
+    if (incomplete_ == Incomplete::kRefuse) throw BadLine(why + kIncompleteHint);
 }
 
 Result<void> ExportReader::finish() const {
     if (nodes_ == 0) return failure(ErrorKind::kMalformed, "the export is empty");
-    if (http_root_ && !ended_) {
-        return failure(ErrorKind::kMalformed,
-                       fmt::format("the export is cut off after line {}: its end line is missing", lines_));
+    if (has_end_line_ && !ended_ && incomplete_ == Incomplete::kRefuse) {
+        return failure(
+            ErrorKind::kMalformed,
+            fmt::format("the export is cut off after line {}: its end line is missing{}", lines_, kIncompleteHint));
     }
     return {};
 }

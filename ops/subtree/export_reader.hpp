@@ -1,12 +1,15 @@
 // Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats.
 //
-// Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end
-//           line, so a cut is noticed only inside a line. An empty ACL is open, as in ClickHouse Keeper.
+// Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. An empty ACL
+//           is open, as in ClickHouse Keeper.
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
-//           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
-//           out, as zabctl does.
-// Errors    The reader refuses a malformed line, a misspelt field, no node at all, a missing end line, a wrong count,
-//           and a node whose data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with
+//           Paths are absolute. Of an export of "/", /zookeeper is left out, as zabctl does.
+//           Both end with {"end":true,"nodes":N}, which has "hidden_by_acls":true if nodes are missing. zabctl announces
+//           that line by "end_line":true in its first one. Handwritten files and exports up to 0.6.0 have neither.
+// Errors    The reader refuses a malformed line, a misspelt field, no node at all, and a node whose data or ACL the
+//           export lacks or has only in part. Unless it is told otherwise, it also refuses an incomplete export: one that
+//           is cut off, has a wrong count, or lacks hidden nodes.
+//           Errors are kMalformed, and begin with
 //           "line N: " if one line is at fault. Other unknown fields give only a warning.
 // Effects   none.
 #pragma once
@@ -43,10 +46,17 @@ struct ExportedNode {
     [[nodiscard]] std::string path_below(std::string_view root) const;
 };
 
-/// A streaming reader that keeps no nodes. The export is complete only if finish() succeeds. Do not use it after an
+enum class Incomplete : std::uint8_t { kRefuse, kAccept };
+/// Ends each message that refuses an incomplete export.
+inline constexpr const char* kIncompleteHint =
+    " (to import what it has, add --incomplete, or incomplete=true over HTTP)";
+
+/// A streaming reader that keeps no nodes. The export is acceptable only if finish() succeeds. Do not use it after an
 /// error.
 class ExportReader {
 public:
+    explicit ExportReader(Incomplete incomplete = Incomplete::kRefuse) : incomplete_(incomplete) {}
+
     /// nullopt: the line is blank, is the end line, or has a node that is left out.
     [[nodiscard]] Result<std::optional<ExportedNode>> read_line(std::string_view line);
     [[nodiscard]] Result<void> finish() const;
@@ -55,12 +65,16 @@ public:
 
 private:
     std::optional<ExportedNode> node_in(std::string_view text);
+    void note_incomplete(const std::string& why) const;
 
+    Incomplete incomplete_;
     std::size_t lines_ = 0;
     std::size_t nodes_ = 0;                 // also those that are left out
     std::optional<std::string> http_root_;  // set if the first node is in the format of HTTP
     std::set<std::string> ignored_;         // the first few
+    bool has_end_line_ = false;             // according to the first line
     bool ended_ = false;
+    bool cut_ = false;  // inside a line, which must be the last
 };
 
 /// All nodes of a complete export, in its order.

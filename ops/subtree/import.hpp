@@ -10,6 +10,7 @@ namespace zabd::ops::subtree {
 enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
 inline const std::map<std::string, Existing> kExistingNames{
     {"fail", Existing::kFail}, {"skip", Existing::kSkip}, {"overwrite", Existing::kOverwrite}};
+
 /// `nodes` have absolute paths, parents first. Adds to `written`, so a large import may take several calls.
 boost::asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, Existing existing,
                                           Written& written);

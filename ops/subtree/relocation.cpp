@@ -1,7 +1,7 @@
 #include "ops/subtree/relocation.hpp"
 
 #include "client/as_value.hpp"
-#include "ops/subtree/counters.hpp"
+#include "ops/subtree/move_record.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -42,14 +43,20 @@ public:
           supervision_(std::move(supervision)),
           batches_([this] { return open(); }, tree.bounds, supervision_),
           counters_(wanted.to),
-          advancer_(tree) {}
+          advancer_(tree, wanted.counters),
+          record_(wanted.from, wanted.to) {}
 
     asio::awaitable<Written> run() {
+        co_await catch_up(tree_.client, wanted_.from);
+        if (wanted_.moves) co_await record_.read(tree_.client);
+        if (record_.source_is_gone()) {
+            co_await record_.remove(tree_.client);
+            co_return written_;
+        }
         co_await survey();
         std::exception_ptr thrown;
         try {
             co_await write();
-            written_.counters_warning = advancer_.warning();
             co_return written_;
         } catch (Failure& failure) {
             if (failure.effect.empty() && written_.nodes != 0) failure.effect = effect();
@@ -73,16 +80,23 @@ private:
     }
 
     asio::awaitable<void> survey() {
-        co_await catch_up(tree_.client, wanted_.from);
         std::vector<std::string> paths{parent_of(wanted_.from), wanted_.from, parent_of(wanted_.to), wanted_.to};
         const auto found = co_await look_up(tree_.client, std::move(paths));
         const auto &parent = found[0], &source = found[1], &place = found[2], &target = found[3];
         if (source.error) throw Failure{source.error, source.path};
-        if (exists(target)) throw Failure{Errc::kNodeExists, target.path};
+        resumes_ = record_.is_of(source.stat, target);
+        if (resumes_ && !wanted_.in_parts)
+            throw Failure{
+                Errc::kNodeExists, target.path,
+                fmt::format("a move to {} was interrupted: to finish it, add --in-parts, or in_parts over HTTP",
+                            target.path)};
+        if (exists(target) && !resumes_) throw Failure{Errc::kNodeExists, target.path};
         if (!exists(place)) throw Failure{place.error, place.path};
         const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
         co_await batches_.survey(note);
-        if (!batches_.whole()) supervision_.admit(bytes_);
+        if (!batches_.whole() && !resumes_) supervision_.admit(bytes_);
+        if (gaps_ > wanted_.counters.budget && !wanted_.counters.may_stay_behind && !resumes_)
+            throw over_budget(widest_gap_.second, gaps_, wanted_.counters);
         if (!wanted_.moves) co_return;
         counts_[wanted_.from] = creations_of(root_.stat);
         // The server would delete an empty container once it has lost its pin.
@@ -90,17 +104,36 @@ private:
             pin_ = wanted_.from + "/" + wanted_.pin;
         } else {
             if (parent.error) throw Failure{parent.error, parent.path};
-            counts_[parent.path] = creations_of(parent.stat) + (parent.path == place.path ? 1 : 0);
+            counts_[parent.path] = creations_of(parent.stat);
+            if (!resumes_) count_sibling_of_target();
         }
     }
 
+    void count_sibling_of_target() {
+        if (const auto place = counts_.find(parent_of(wanted_.to)); place != counts_.end()) ++place->second;
+    }
+
+    /// The pin of a killed run of this move stays until its session expires.
+    [[nodiscard]] bool is_former_pin(const Visit& node) const {
+        return wanted_.in_parts && node.depth == 1 && node.stat.ephemeral_owner != 0 && node.data == wanted_.to &&
+               znode::base_name(node.path).starts_with(kPinPrefix);
+    }
+
+    [[nodiscard]] bool is_pin(const std::string& path) const { return path == pin_ || former_pins_.contains(path); }
+
     void note_surveyed(const Visit& node) {
+        if (is_former_pin(node)) former_pins_.insert(node.path);
+        if (is_pin(node.path)) return;
         if (node.depth == 0) root_ = node;
         if (wanted_.czxid && wanted_.czxid != root_.stat.czxid) throw concurrent_change(wanted_.from);
         newest_ = std::max(newest_, node.stat.mzxid);
         if (!is_copied(node)) return;
         constexpr std::size_t kNodeBytes = 100;
         ++total_;
+        const bool advances = node.owner != znode::kContainerOwner || node.stat.num_children != 0;
+        const auto gap = advances ? creations_of(node.stat) - node.stat.num_children : 0;
+        gaps_ += gap;
+        if (gap > widest_gap_.first) widest_gap_ = {gap, node.path};
         bytes_ +=
             kNodeBytes + node.path.size() - node.path.rfind('/') + static_cast<std::size_t>(node.stat.data_length);
     }
@@ -121,7 +154,7 @@ private:
     asio::awaitable<bool> read_copies() {
         auto batch = co_await batches_.parents_first();
         for (auto& node : batch) {
-            if (node.path == pin_) continue;
+            if (is_pin(node.path)) continue;
             if (!is_copied(node)) {
                 ++written_.ephemerals;
                 continue;
@@ -137,12 +170,12 @@ private:
     /// The same for originals_.
     asio::awaitable<bool> read_originals() {
         const Batches::Check note = [this](const Visit& node) {
-            if (node.stat.mzxid > newest_ && node.path != pin_) throw concurrent_change(node.path);
+            if (node.stat.mzxid > newest_ && !is_pin(node.path)) throw concurrent_change(node.path);
             counts_.emplace(node.path, creations_of(node.stat));
         };
         auto batch = co_await batches_.children_first(note);
         for (auto& node : batch)
-            if (node.path != pin_) originals_.push_back(std::move(node));
+            if (!is_pin(node.path)) originals_.push_back(std::move(node));
         co_return !batch.empty();
     }
 
@@ -154,25 +187,72 @@ private:
             while (co_await read_copies()) continue;
             if (wanted_.moves) co_await read_originals();
         }
-        if (wanted_.moves && !wanted_.in_parts && (!batches_.whole() || cut(0, steps()).end() != steps()))
+        recorded_ = wanted_.moves && (resumes_ || !batches_.whole() || cut(0, steps()).end() != steps());
+        if (recorded_ && !wanted_.in_parts)
             throw Failure{Errc::kRequestTooLarge, wanted_.from, "this is too much for one transaction"};
-        if (!pin_.empty()) co_await pin();
-        if (batches_.whole()) {
-            co_await write_steps();
-            co_return co_await advancer_.advance(counters_.take_all(), effect());
+        for (const auto& path : former_pins_) {  // this also stops that run, if it is still alive
+            const auto [error] = co_await tree_.client.remove(path, kAsValue);
+            if (error && error != Errc::kNoNode) throw Failure{error, path};
         }
-        while (co_await read_copies()) {
-            co_await write_steps();
+        if (!pin_.empty()) co_await pin();
+        if (recorded_ && !resumes_) {
+            // A whole subtree is copied as the survey has read it, so a copy may lack a write that is older than newest_.
+            record_.begin(root_.stat.czxid, batches_.whole() ? Zxid{} : newest_);
+            count_sibling_of_target();
+        }
+        auto originals = recorded_ ? std::exchange(originals_, {}) : std::vector<Visit>();
+        co_await copy();
+        if (!recorded_) co_return;
+        originals_ = std::move(originals);
+        co_await delete_originals();
+        co_await record_.remove(tree_.client);
+    }
+
+    /// An atomic move also deletes here.
+    asio::awaitable<void> copy() {
+        if (batches_.whole()) co_await write_copies();
+        while (!batches_.whole()) {
+            const bool more = co_await read_copies();
+            if (!more) break;
+            co_await write_copies();
             co_await advancer_.advance(counters_.take_if_many(), effect());
         }
         co_await advancer_.advance(counters_.take_all(), effect());
-        if (!wanted_.moves) co_return;
-        while (co_await read_originals()) {
+        written_.counters_warning = advancer_.finish(effect());
+    }
+
+    asio::awaitable<void> write_copies() {
+        if (resumes_) {
+            const auto before = copies_.size();
+            co_await record_.reconcile(tree_.client, copies_);
+            written_.nodes += before - copies_.size();
+        }
+        co_await write_steps();
+    }
+
+    asio::awaitable<void> delete_originals() {
+        if (batches_.whole()) co_await write_deletes();
+        while (!batches_.whole()) {
+            const bool more = co_await read_originals();
+            if (!more) break;
             // If somebody has deleted a node, its copy would bring it back.
             const bool last = !originals_.empty() && originals_.back().depth == 0;
             if (last && deleted_ + originals_.size() != written_.nodes) throw concurrent_change(wanted_.from);
-            co_await write_steps();
+            co_await write_deletes();
         }
+    }
+
+    asio::awaitable<void> write_deletes() {
+        std::map<std::string, const Visit*> changed;  // by the copy's path. No zxid shows when an ACL was set
+        std::vector<std::string> paths;
+        for (const auto& node : originals_)
+            if (node.stat.aversion != 0) changed[paths.emplace_back(target_of(node.path))] = &node;
+        const auto found = co_await look_up(tree_.client, std::move(paths));
+        for (const auto& copy : found) {
+            if (copy.error) throw Failure{copy.error, copy.path};
+            if (const auto* node = changed.at(copy.path); node->acl != copy.acl) throw concurrent_change(node->path);
+        }
+        co_await write_steps();
     }
 
     /// If the root's ACL forbids creating or deleting a pin, the root goes without one.
@@ -182,7 +262,7 @@ private:
         };
         if (std::ranges::any_of(root_.acl, only_adds)) co_return pin_.clear();
         const client::CreateOptions options{.mode = client::CreateMode::kEphemeral};
-        const auto [error, created] = co_await tree_.client.create(pin_, "", options, kAsValue);
+        const auto [error, created] = co_await tree_.client.create(pin_, wanted_.to, options, kAsValue);
         if (error == Errc::kNoAuth) co_return pin_.clear();
         pinned_ = true;
         if (error && error != Errc::kNoNode) throw Failure{error, pin_};
@@ -196,9 +276,8 @@ private:
     asio::awaitable<void> write_steps() {
         const auto count = copies_.size();
         for (std::size_t done = 0; done < steps();) {
-            auto part = cut(done, steps());
-            const bool atomic = batches_.whole() && done == 0 && part.end() == steps();
-            if (!atomic && done < count && part.end() > count) part = cut(done, count);
+            const auto part = cut(done, steps());
+            const bool atomic = !recorded_ && batches_.whole() && done == 0 && part.end() == steps();
             const auto outcome = co_await part.commit_across_loss(tree_.client);
             if (outcome.error == Errc::kConnectionLoss && !atomic) {
                 const bool retry = co_await part.shrink_after_loss(tree_.client, done, bounds_);
@@ -217,7 +296,16 @@ private:
 
     [[nodiscard]] Transaction cut(std::size_t begin, std::size_t end) const {
         return Transaction::cut(begin, end, bounds_, [&](std::size_t step, Transaction& part) {
-            if (step < copies_.size()) return add_create(part, copies_[step]);
+            const bool copies = step < copies_.size();
+            if (copies) add_create(part, copies_[step]);
+            if (recorded_ && step == begin) {
+                if (copies && copies_[step].path == wanted_.to) {
+                    record_.add_creation(part);
+                } else {
+                    record_.add_progress(part, copies ? MoveRecord::Phase::kCopying : MoveRecord::Phase::kDeleting);
+                }
+            }
+            if (copies) return;
             if (step == std::max(begin, copies_.size())) {
                 part.check(wanted_.from, {.czxid = root_.stat.czxid});
                 if (!pin_.empty()) part.check(pin_);
@@ -244,8 +332,8 @@ private:
         auto text = fmt::format("{} of {} nodes were copied to {}", written_.nodes, std::max(total_, written_.nodes),
                                 wanted_.to);
         if (wanted_.moves)
-            text += deleted_ == 0 ? ", and nothing was deleted"
-                                  : fmt::format(", and {} were deleted, so keep the copy", deleted_);
+            text += deleted_ == 0 ? ", and nothing was deleted" : fmt::format(", and {} were deleted", deleted_);
+        if (recorded_) text += ". Repeat the move to finish it";
         return text;
     }
 
@@ -262,11 +350,17 @@ private:
     Bounds bounds_;
     NeededCounters counters_;
     CounterAdvancer advancer_;
+    MoveRecord record_;
+    bool resumes_ = false;   // the target is that of an interrupted move
+    bool recorded_ = false;  // this move takes several transactions
 
-    Visit root_;  // these four are as the survey has found them
+    Visit root_;  // these are as the survey has found them
     Zxid newest_;
     std::size_t total_ = 0;
     std::size_t bytes_ = 0;
+    std::int64_t gaps_ = 0;  // by which the counters of the copies must advance
+    std::pair<std::int64_t, std::string> widest_gap_;
+    std::set<std::string> former_pins_;
 
     std::vector<FoundNode> copies_;               // to be created next, with their new paths
     std::vector<Visit> originals_;                // to be deleted next, children first

@@ -1,6 +1,8 @@
 // Copies or moves a subtree of any size, as tree.hpp describes. All of it is read and checked before the first write.
+// A move in parts that has stopped is finished by repeating it (move_record.hpp).
 #pragma once
 
+#include "ops/subtree/counters.hpp"
 #include "ops/subtree/tree.hpp"
 #include "recipes/subtree/batches.hpp"
 
@@ -9,12 +11,15 @@
 
 namespace zabd::ops::subtree {
 
+inline constexpr const char* kPinPrefix = "zabctl-mv-";
+
 struct Relocation {
     std::string from, to;  // valid paths; `to` is not inside `from`
     bool moves = false;    // the rest is for a move
     bool in_parts = false;
     std::optional<Zxid> czxid{};  // of `from`
     std::string pin{};            // if set, the name for a temporary ephemeral child of `from`: see relocation.cpp
+    CounterOptions counters{};    // also for a copy
 };
 
 boost::asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted,

@@ -10,6 +10,7 @@ namespace zabd::zabctl {
 class SkippedNodes {
 public:
     void add(std::string path);
+    [[nodiscard]] bool empty() const { return count_ == 0; }
     /// If there are such nodes, throws Failure (kNotAllowed) that names them.
     void report() const;
 

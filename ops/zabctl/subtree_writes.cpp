@@ -1,6 +1,7 @@
 #include "ops/zabctl/subtree_writes.hpp"
 
 #include "client/completion.hpp"
+#include "ops/zabctl/command.hpp"
 
 #include <fmt/format.h>
 
@@ -8,6 +9,16 @@ namespace zabd::zabctl {
 
 ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch) {
     return {.steps = batch, .chroot_bytes = context.chroot().size()};
+}
+
+void counter_options(CLI::App& app, ops::subtree::CounterOptions& options) {
+    app.add_option("--advance-max", options.budget,
+                   "How far to advance all sequence counters together; each number costs a create and a delete")
+        ->type_name("N")
+        ->check(from_to(0, UINT32_MAX))
+        ->capture_default_str();
+    app.add_flag("--allow-counters-behind", options.may_stay_behind,
+                 "Only warn if a sequence counter cannot advance far enough, so that its numbers may repeat");
 }
 
 recipes::subtree::Supervision shown_in(Progress& progress) {
@@ -26,8 +37,8 @@ Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) 
     if (stopped.error == client::Errc::kNoAuth && stopped.why.empty())
         why += "; to create or delete a node, the ACL of its parent counts";
     if (stopped.error == client::Errc::kNodeExists && verb == "imported") why += " (see --existing)";
-    if (stopped.error == client::Errc::kNodeExists && verb == "moved")
-        why += " (after an interrupted move, it may have the only copy of some nodes)";
+    if (stopped.error == client::Errc::kNodeExists && verb == "moved" && stopped.why.empty())
+        why += " (after an interrupted move by zabctl 0.6.0 or earlier, it may have the only copy of some nodes)";
     if (stopped.error == client::Errc::kRequestTooLarge && !stopped.why.empty()) why += ": add --in-parts";
     return usual.reworded(why + "; " + (stopped.effect.empty() ? fmt::format("nothing was {}", verb) : stopped.effect));
 }

@@ -1,15 +1,20 @@
 // What the commands that write a subtree share.
 #pragma once
 
+#include "ops/subtree/counters.hpp"
 #include "ops/subtree/tree.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/context.hpp"
 #include "recipes/subtree/batches.hpp"
 
+#include <CLI/CLI.hpp>
+
 namespace zabd::zabctl {
 
 /// `batch`: the most nodes in one transaction.
 [[nodiscard]] ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch = SIZE_MAX);
+
+void counter_options(CLI::App& app, ops::subtree::CounterOptions& options);
 
 [[nodiscard]] recipes::subtree::Supervision shown_in(Progress& progress);
 

@@ -83,7 +83,9 @@ void declare_tree_import(CLI::App& import, TreeImportOptions& options) {
     import.add_option("--epoch", options.epoch,
                       "Epoch of the new history, as the first member's import has printed it");
     add_history_option(import, "--id", options.id, "ID of the new history, as that import has printed it");
-    for (const auto* name : {"--path", "--log-to", "--epoch", "--id"}) import.get_option(name)->needs(tree);
+    import.add_flag("--incomplete", options.incomplete, "Accept an export that is cut off, or lacks hidden nodes");
+    for (const auto* name : {"--path", "--log-to", "--epoch", "--id", "--incomplete"})
+        import.get_option(name)->needs(tree);
     for (const auto* name : {"--from", "--log-from", "--ignore-digests"}) import.get_option(name)->excludes(tree);
     import.callback([&import] {
         if (import.count("--from") + import.count("--tree") == 0) throw CLI::RequiredError("--from or --tree");

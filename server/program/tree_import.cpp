@@ -147,10 +147,11 @@ private:
 std::string advice_for_members(const TreeImportOptions& options, const backup::NewHistory& history) {
     return fmt::format(
         "before you start an ensemble, run this on each further member, with the same export and its own directories:\n"
-        "  zabd import --tree {} --path {} --to {}{} --epoch={} --id={}\n",
+        "  zabd import --tree {} --path {} --to {}{}{} --epoch={} --id={}\n",
         shell_word(options.file), shell_word(options.path), shell_word(options.to.string()),
         options.log_to.empty() ? "" : " --log-to " + shell_word(options.log_to.string()),
-        options.epoch.value_or(history.epoch()), history_text(history.marks().lineage.id));
+        options.incomplete ? " --incomplete" : "", options.epoch.value_or(history.epoch()),
+        history_text(history.marks().lineage.id));
 }
 
 }  // namespace
@@ -158,7 +159,9 @@ std::string advice_for_members(const TreeImportOptions& options, const backup::N
 Result<std::string> import_tree(const TreeImportOptions& options) {
     if (!znode::valid_path(options.path))
         return failure(ErrorKind::kBadConfig, fmt::format("--path '{}' is not a valid path", printable(options.path)));
-    auto file = ZABD_TRY(ExportFile::open(options.file, options.path));
+    using ops::subtree::Incomplete;
+    auto file = ZABD_TRY(
+        ExportFile::open(options.file, options.path, options.incomplete ? Incomplete::kAccept : Incomplete::kRefuse));
     const auto directory = ZABD_TRY(storage::NewDirectory::begin(storage::Layout(options.to, options.log_to)));
     directory->keep_marker();
     core::ImportedState state;

@@ -26,6 +26,7 @@ struct TreeImportOptions {
     std::filesystem::path log_to{};  // empty: to
     std::optional<Epoch> epoch{};    // these two: of the new history
     std::optional<HistoryId> id{};
+    bool incomplete = false;  // accept an export that lacks nodes
 };
 
 /// Returns a report for the operator.

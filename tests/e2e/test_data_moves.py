@@ -22,6 +22,7 @@ from wire import Mode, Op
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
 BILLION = 1_000_000_000
+BEHIND = "--allow-counters-behind"
 
 
 @pytest.fixture
@@ -66,8 +67,8 @@ def exported(server, *arguments):
     return zabctl(server.address, *SUPER, "export", *arguments).stdout
 
 
-def imported(server, text, *options):
-    return zabctl(server.address, "import", "/to", *options, typed=text).stderr
+def imported(server, text, *options, code=0):
+    return zabctl(server.address, "import", "/to", *options, typed=text, code=code).stderr
 
 
 # Each returns its warnings.
@@ -102,15 +103,18 @@ def test_an_export_from_keeper_is_open_and_reuses_no_number(server):
 
 def test_a_counter_out_of_reach_is_named_and_still_passes_its_children(server):
     text = lines(queue("", BILLION), {"path": "/n-0000000500"}, queue("/small", 20_000))
-    warning = imported(server, text)
+    assert "nothing was imported" in imported(server, text, code=1)
+    assert server.http("POST", "/api/v1/import/to", body=text.encode()).error == "CountersBehind"
+    assert "/to" not in tree_of(server)
+    warning = imported(server, text, BEHIND)
     assert f"/to (by {BILLION - 501};" in warning and "zabd import --tree" in warning and "small" not in warning
     assert [next_number(server, path) for path in ("/to", "/to/small")] == [501, 20_000]
-    assert "zabd import --tree" in over_http(server, "import/other", text.encode())
+    assert "zabd import --tree" in over_http(server, "import/other?allow_counters_behind=true", text.encode())
 
 
 def test_a_repeated_import_advances_only_what_is_missing(server):
     text = lines({"path": ""}, queue("/a", 70), queue("/b", 60))
-    assert "of 1 nodes" in imported(server, text, "--advance-max", 100)
+    assert "of 1 nodes" in imported(server, text, "--advance-max", 100, BEHIND)
     assert next_number(server, "/to/a") == 0
     for existing in ("skip", "overwrite"):
         assert imported(server, text, "--advance-max", 100, "--existing", existing) == ""
@@ -120,15 +124,16 @@ def test_a_repeated_import_advances_only_what_is_missing(server):
 @pytest.mark.parametrize("arrives", (False, True))
 def test_a_counter_advances_through_a_lost_connection(server, arrives):
     create(server, "/to")
-    with LossyRelay(server, Op.MULTI, arrives) as relay:
-        assert imported(relay, lines(queue("", 50)), "--existing", "skip") == ""
+    with LossyRelay(server, Op.MULTI, arrives) as relay:      # with BEHIND, no trial comes before the advance
+        assert imported(relay, lines(queue("", 50)), "--existing", "skip", BEHIND) == ""
     assert next_number(server, "/to") == (100 if arrives else 50)
 
 
 def test_an_acl_holds_back_only_its_own_counter(server):
     text = lines({"path": ""}, queue("/inbox", 5, acl=["world:anyone:cr"]), queue("/blind", 6, acl=["world:anyone:c"]),
                  queue("/open", 7))
-    warning = imported(server, text)
+    assert "nothing was imported" in imported(server, text, code=9)
+    warning = imported(server, text, BEHIND)
     assert "of 2 nodes" in warning and "/to/inbox" in warning and "/to/blind" in warning
     assert next_number(server, "/to/open") == 7
     assert imported(server, text, "--existing", "skip", *SUPER) == ""
@@ -139,13 +144,68 @@ def test_a_move_names_a_counter_that_only_its_source_had(tmp_path):
     server = harness.zabd(tmp_path)
     offline(lines(queue("", BILLION)), "/from", server.data_dir)
     with server:
-        assert f"needs {BILLION}" in WAYS["mv"](server)
+        for command in ("cp", "mv"):
+            assert "nothing was" in zabctl(server.address, command, "/from", "/to", code=1).stderr
+        assert f"needs {BILLION}" in zabctl(server.address, "mv", "/from", "/to", BEHIND).stderr
+
+
+def test_a_copy_fails_if_an_acl_keeps_its_counter_behind(server):
+    assert imported(server, lines(queue("", 5, acl=["world:anyone:r"])), *SUPER) == ""
+    assert "stay behind" in zabctl(server.address, "cp", "/to", "/copy", code=1).stderr
+
+
+def test_a_name_that_may_be_a_time_only_warns(server):
+    assert "stay behind" in imported(server, lines({"path": ""}, {"path": "/run-1700000000"}))
+
+
+@pytest.mark.parametrize("way", ("zabctl", "http"))
+def test_an_export_that_has_lost_lines_is_imported_only_on_request(server, tmp_path, way):
+    create(server, "/from", "/from/a", "/from/b")
+    whole = exported(server, "/from") if way == "zabctl" else server.http("GET", HTTP_EXPORT % "/from").body.decode()
+    root, first, second, end = whole.splitlines(keepends=True)
+    for number, text in enumerate((root + first, root + first + second[:9], root + first + end)):
+        assert "--incomplete" in imported(server, text, code=1)
+        assert server.http("POST", "/api/v1/import/to", body=text.encode()).status == 400
+        assert offline(text, "/to", tmp_path / f"refused-{number}", code=3).stderr.count("--incomplete") == 1
+        assert "/to" not in tree_of(server)
+        assert "imported 2 nodes" in offline(text, "/to", tmp_path / f"new-{number}", "--incomplete").stdout
+        over_http(server, f"import/http-{number}?incomplete=true", text.encode())
+        zabctl(server.address, "import", f"/zabctl-{number}", "--incomplete", typed=text)
+        assert {f"/http-{number}/a", f"/zabctl-{number}/a"} <= set(tree_of(server))
+
+
+READ_ONLY = {"acl": ["world:anyone:r"]}
+# What the server refuses only after many nodes: the last lines, the options, and the exit code.
+LATE_FAULTS = {
+    "missing parent": ([{"path": "/no/parent"}], (), 5),
+    "child before its parent": ([{"path": "/1/a/b"}, {"path": "/1/a"}], (), 5),
+    "repeated line": ([{"path": "/0"}], (), 6),
+    "unknown scheme": ([{"path": "/a", "acl": ["no:such:r"]}], (), 1),
+    "auth without an identity": ([{"path": "/a", "acl": ["auth::cdrwa"]}], (), 1),
+    "closed parent": ([{"path": "/a", **READ_ONLY}, {"path": "/a/b"}], (), 9),
+    "TTLs are off": ([{"path": "/a", "kind": "ttl", "ttl_ms": 9000}], (), 1),
+    "too large for the server": ([{"path": "/a", "data": "x" * 300_000}], (), 3),
+    "too large for zabctl": ([{"path": "/a", "data": "x" * 2_000_000}], (), 1),
+    "closed parent that exists": ([{"path": "/closed/a"}], ("--existing", "skip"), 9),
+    "data of a closed node": ([{"path": "/closed", "data": "x", **READ_ONLY}], ("--existing", "overwrite"), 9),
+    "ACL of a closed node": ([{"path": "/closed", "acl": ["world:anyone:rw"]}], ("--existing", "overwrite"), 9),
+}
+
+
+def test_an_import_writes_nothing_if_the_server_would_refuse_a_part(tmp_path):
+    with harness.zabd(tmp_path, {"jute.maxbuffer": "200000"}) as small:
+        zabctl(small.address, "create", "-p", "/old/closed", "", "world:anyone:r")
+        before = tree_of(small)
+        for name, (last, options, code) in LATE_FAULTS.items():
+            text = lines({"path": ""}, *({"path": f"/{n}", "data": "x" * 100_000} for n in range(50)), *last)
+            said = zabctl(small.address, "import", "/old" if options else "/new/to", *options, typed=text, code=code)
+            assert "nothing was imported" in said.stderr and tree_of(small) == before, name
 
 
 def test_an_export_without_its_digests_does_not_lock_the_owner_out(server):
     owner = ("--auth", "digest:bob:secret")
     zabctl(server.address, *owner, "create", "/to", "", "auth::cdrwa,world:anyone:r")
-    assert "kept their ACLs" in imported(server, zabctl(server.address, "export", "/to").stdout, *owner,
+    assert "kept their ACLs" in imported(server, zabctl(server.address, "export", "/to", code=9).stdout, *owner,
                                          "--existing", "overwrite")
     zabctl(server.address, *owner, "set", "/to", "still mine")
 

@@ -21,7 +21,8 @@ from admin import admin_server
 from admin_tree import Tree
 from backups import run
 from ensemble import Ensemble
-from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE, binary
+from test_zabctl import (BAD_VERSION, CANNOT_CONNECT, NODE_EXISTS, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE,
+                         binary)
 from test_zabctl_ensemble import client_of, on_terminal
 from waiting import eventually
 from wire import Op
@@ -243,6 +244,84 @@ def test_a_move_of_several_batches_notices_a_write_to_a_copied_node(server, zk, 
         said = ask(far, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=BAD_VERSION)
     assert "2001 of 2001 nodes were copied" in said
     assert change == "delete" or zk.get(node)[0] == b"late"
+    if change == "again":       # somebody might have created the copy too
+        assert "differ" in ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=BAD_VERSION)
+        zk.delete(node.replace("/a/", "/b/"))
+    ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts")
+    assert zk.get_children(base) == ["b"]
+    assert change == "delete" or zk.get(node.replace("/a/", "/b/"))[0] == b"late"
+
+
+def kill_a_move(server, base, multi):
+    """Its session outlives it. Returns whether the move had that many transactions."""
+    def kill():
+        program.kill()
+        return True
+    with relay([server.port], before(Op.MULTI, multi, kill)) as far:
+        program = subprocess.Popen([binary(), "--server", far, *PATIENT, "mv", f"{base}/a", f"{base}/b", "--in-parts"])
+        return program.wait() != 0
+
+
+def contents(zk, root):
+    reads = {name: zk.get_async(f"{root}/{name}") for name in zk.get_children(root)}
+    return {name: read.get()[0] for name, read in reads.items()}
+
+
+@pytest.mark.parametrize("names", (PAGES, PAGES[:600]), ids=("batches", "one batch"))
+def test_a_move_that_is_killed_anywhere_is_finished_by_repeating_it(server, zk, base, names):
+    for step in itertools.count():
+        place = zk.create(f"{base}/{step}")
+        plant(zk, f"{place}/a", names)
+        nodes = contents(zk, f"{place}/a")
+        if not kill_a_move(server, place, 1 + step * step):
+            break
+        if kill_a_move(server, place, 2):
+            ask(server.address, "mv", f"{place}/a", f"{place}/b", "--in-parts")
+        assert zk.get_children(place) == ["b"] and contents(zk, f"{place}/b") == nodes
+    assert step >= 2
+
+
+@pytest.mark.parametrize("multi", (5, 25), ids=("copying", "deleting"))
+def test_a_repeated_move_keeps_the_writes_to_both_sides(server, zk, base, multi):
+    source, target = f"{base}/a", f"{base}/b"
+    plant(zk, source, PAGES)
+    nodes = contents(zk, source)
+    assert kill_a_move(server, base, multi)
+    assert (zk.exists(source).numChildren < len(PAGES)) == (multi == 25)
+    here, there, both, closed, *_ = set(zk.get_children(source)) & set(zk.get_children(target))
+    writes = {f"{source}/{here}": b"1", f"{target}/{there}": b"2", f"{source}/{both}": b"3", f"{target}/{both}": b"4"}
+    for path, data in writes.items():
+        zk.set(path, data)
+    zk.set_acls(f"{source}/{closed}", READ_ONLY)
+    for path, data in ((f"{source}/x", b"5"), (f"{target}/y", b"6"), (f"{source}/z", b"7"), (f"{target}/z", b"8")):
+        zk.create(path, data)
+    assert "--in-parts" in ask(server.address, "mv", source, target, code=NODE_EXISTS)
+    for conflict in (both, "z"):
+        for _ in range(2):
+            assert f"/{conflict} differ" in ask(server.address, "mv", source, target, "--in-parts", code=BAD_VERSION)
+        zk.delete(f"{target}/{conflict}")
+    ask(server.address, "mv", source, target, "--in-parts")
+    assert contents(zk, target) == nodes | {here: b"1", there: b"2", both: b"3", "x": b"5", "y": b"6", "z": b"7"}
+    assert zk.get_acls(f"{target}/{closed}")[0] == READ_ONLY and zk.get_children(base) == ["b"]
+
+
+def test_a_move_is_merged_only_into_its_own_target(server, zk, base):
+    plant(zk, f"{base}/a", PAGES)
+    assert kill_a_move(server, base, 3)
+    ask(server.address, "deleteall", f"{base}/b")
+    zk.create(f"{base}/b")
+    ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=NODE_EXISTS)
+    zk.delete(f"{base}/b")
+    assert "2001 nodes moved" in ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts")
+    assert zk.get_children(base) == ["b"]
+
+
+def test_a_move_in_parts_keeps_an_acl_that_is_set_during_the_copying(server, zk, base):
+    node = plant(zk, f"{base}/a", PAGES)[1]
+    with relay([server.port], before(Op.MULTI, 2, lambda: zk.set_acls(node, READ_ONLY))) as far:
+        assert "Repeat the move" in ask(far, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=BAD_VERSION)
+    ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts")
+    assert zk.get_acls(node.replace("/a/", "/b/"))[0] == READ_ONLY
 
 
 def test_acls_are_set_in_a_queue_that_is_consumed(server, zk, base):

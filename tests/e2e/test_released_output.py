@@ -122,6 +122,9 @@ def test_each_command_prints_what_it_printed(release, outputs):
     if release.name == "0.1.0":     # there was no line after the table, and numbers were strings
         assert recorded.pop("status")[:-1] == outputs["status"][:-2]
         assert recorded.pop("--json status")[0][0].keys() <= outputs["--json status"][0][0].keys()
+    for call, lines in recorded.items():        # since 0.7.0, an export has an end line
+        if call.endswith("export /app") and "end" not in str(lines[-2]):
+            lines.insert(-1, {"end": True, "nodes": 0} if "--json" in call else '{"end":true,"nodes":N}')
     changed = {call: (then, outputs[call]) for call, then in recorded.items()
                if len(then) != len(outputs[call]) or not all(map(line_holds, then, outputs[call]))}
     assert not changed, "\n".join(f"{call}\n  {then}\n  {now}" for call, (then, now) in changed.items())

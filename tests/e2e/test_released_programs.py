@@ -23,6 +23,7 @@ from admin import OPERATOR, WithAdmin, admin_server
 
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "releases"
 SECONDS_MAX = 300  # of a program or script
+END_LINE = '{"end":true,'      # of an export, since 0.7.0
 CHANGING = (
     (r"0x[0-9a-f]+", "HEX"),
     (r"\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ", "TIME"),
@@ -69,6 +70,8 @@ def assert_prints(expected: pathlib.Path, found: str, server: WithAdmin) -> None
     print(found)  # pytest shows it when the test fails
     wanted = expected.read_text().splitlines()
     lines = found.splitlines()
+    if not any(line.startswith(END_LINE) for line in wanted):
+        lines = [line for line in lines if not line.startswith(END_LINE)]
     wrong = [f"expected {line!r}, not {other!r}" for line, other in zip(wanted, lines) if not line_holds(line, other)]
     assert not wrong and len(wanted) == len(lines), f"{expected}: " + "\n".join(wrong[:5])
 

@@ -259,11 +259,12 @@ def test_set_and_delete_heed_versions(ask, zk, base):
     assert ask("delete", base, "--json").json == {"path": base}
 
 
-def test_subtrees_are_written_as_a_whole_or_the_error_says_how_far(ask, zk, base):
+def test_subtrees_are_written_as_a_whole(ask, zk, base):
     file = b'{"path":""}\n{"path":"/x"}\n{"path":"/x/y"}\n{"path":"/no/parent"}\n'
     assert "nothing was imported" in ask("import", base + "/a", stdin=file, code=NO_NODE).err
     assert zk.get_children(base) == []
-    assert "; 3 nodes were imported" in ask("import", base + "/a", "-b", "3", stdin=file, code=NO_NODE).err
+    assert "nothing was imported" in ask("import", base + "/a", "-b", "3", stdin=file, code=NO_NODE).err
+    ask("import", base + "/a", stdin=file[:file.rindex(b"{")])
     assert ask("cp", base + "/a", base + "/b").out == "3 nodes copied\n"
     assert ask("mv", base + "/b", base + "/c").out == "3 nodes moved\n"
     assert sorted(zk.get_children(base)) == ["a", "c"] and zk.exists(base + "/c/x/y").czxid == zk.exists(base).pzxid
@@ -361,9 +362,10 @@ def test_what_is_exported_can_be_imported_elsewhere(ask, zk, base, tmp_path):
     for made in [zk.create_async(f"{base}/a/{name}", str(name).encode()) for name in range(150)]:
         made.get()
     exported = ask("export", base)
-    lines = [json.loads(line) for line in exported.out.splitlines()]
+    *lines, end = [json.loads(line) for line in exported.out.splitlines()]
+    assert end == {"end": True, "nodes": 154}
     assert len(lines) == 154 and "154 nodes exported" in exported.err
-    assert lines[0] == {"path": "", "data": ""}
+    assert lines[0] == {"path": "", "data": "", "end_line": True}
     assert {"path": "/read-only", "data": "", "acl": ["world:anyone:r"]} in lines
     assert all(line["path"] != "/ephemeral" for line in lines)
 
@@ -416,7 +418,10 @@ def test_what_may_not_be_read_is_named_at_the_end_and_the_rest_is_exported(ask: 
     assert ask("export", secret, "--strict", code=NOT_ALLOWED).out == ""
     told = ask("export", secret, "-o", str(file), code=NOT_ALLOWED)
     assert "3 nodes exported" in told.err and secret + "/secret" in told.err.splitlines()[-1]
-    assert [json.loads(line)["path"] for line in file.read_text().splitlines()] == ["", "/a", "/z"]
+    *lines, end = map(json.loads, file.read_text().splitlines())
+    assert [line["path"] for line in lines] == ["", "/a", "/z"] and end["hidden_by_acls"]
+    assert "--incomplete" in ask("import", secret + "-copy", "-f", str(file), code=FAILED).err
+    assert ask("import", secret + "-copy", "-f", str(file), "--incomplete").out == "3 nodes imported, 0 skipped\n"
     assert ask("export", secret, code=NOT_ALLOWED).out == file.read_text()
     zk.delete(secret + "/secret/below")
     zk.delete(secret + "/secret")
@@ -446,15 +451,28 @@ def test_an_export_leaves_the_file_alone_until_it_is_whole(ask: Ask, server: har
     assert "no/such" in ask("export", base, "-o", str(tmp_path / "no/such/directory"), code=FAILED).err
     (tmp_path / "link").symlink_to("tree")
     ask("export", base, "-o", str(tmp_path / "link"))
-    assert file.read_text() == '{"path":"","data":""}\n'
+    assert file.read_text() == '{"path":"","data":"","end_line":true}\n{"end":true,"nodes":1}\n'
     assert (tmp_path / "link").is_symlink() and file.stat().st_mode & 0o777 == 0o640
     assert ask("export", base, "-o", "/dev/stdout").out == file.read_text()
     assert sorted(path.name for path in tmp_path.iterdir()) == ["link", "tree"], "nothing is left beside it"
 
 
-def test_hidden_digests_are_warned_of(ask: Ask, zk: KazooClient, base: str) -> None:
+def test_an_exported_file_is_private(ask: Ask, base: str, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "open").touch()
+    (tmp_path / "open").chmod(0o644)
+    (tmp_path / "link").symlink_to("missing")
+    for name in ("new", "open", "link"):
+        ask("export", base, "-o", str(tmp_path / name))
+        assert (tmp_path / name).stat().st_mode & 0o777 == 0o600
+
+
+def test_an_export_with_hidden_digests_is_incomplete(ask: Ask, zk: KazooClient, base: str) -> None:
     zk.set_acls(base, [make_acl("world", "anyone", read=True), make_acl("digest", "bob:hash", all=True)])
-    assert "digests" in ask("export", base).err
+    told = ask("export", base, code=NOT_ALLOWED)
+    assert "digests" in told.err and ask("export", base, "--strict", code=NOT_ALLOWED).out == ""
+    assert "digests" in ask("import", base + "-copy", stdin=told.bytes, code=FAILED).err
+    assert not zk.exists(base + "-copy")
+    ask("import", base + "-copy", "--incomplete", stdin=told.bytes)
 
 
 # --- watching ---------------------------------------------------------------------------------------------------------

@@ -22,6 +22,7 @@ AtomicFile::AtomicFile(std::string name) : name_(std::move(name)), target_(name_
     const auto status = fs::status(target_, unknown);
     const bool link_to_nothing = !fs::exists(status) && fs::is_symlink(fs::symlink_status(target_, unknown));
     if (link_to_nothing || (fs::exists(status) && !fs::is_regular_file(status))) {
+        if (link_to_nothing) file_ = Descriptor(::open(target_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
         stream_.open(target_, std::ios::binary);
         check();
         return;
@@ -51,17 +52,12 @@ void AtomicFile::open_temporary(const fs::path& directory) {
     check();
 }
 
-/// mkstemp() creates a file that only its owner may access.
+/// mkstemp() creates a file that only its owner may access. A mode that lets everybody read is the umask's, not a choice.
 void AtomicFile::copy_mode_of_target() const {
     struct ::stat old{};
-    if (::stat(target_.c_str(), &old) == 0) {
-        const bool same_owner = ::fchown(file_.get(), old.st_uid, old.st_gid) == 0;
-        ::fchmod(file_.get(), same_owner ? old.st_mode & 07777 : old.st_mode & 0777);
-    } else {
-        const auto mask = ::umask(0);
-        ::umask(mask);
-        ::fchmod(file_.get(), 0666 & ~mask);
-    }
+    if (::stat(target_.c_str(), &old) != 0) return;
+    const bool same_owner = ::fchown(file_.get(), old.st_uid, old.st_gid) == 0;
+    if (same_owner && (old.st_mode & S_IRWXO) == 0) ::fchmod(file_.get(), old.st_mode & 0770);
 }
 
 bool AtomicFile::is_terminal() const {

@@ -1,8 +1,8 @@
 // Creates or replaces a file atomically: writes a temporary file in the same directory and renames it on commit(). If
 // anything fails or is interrupted before that, an existing file is not changed.
 //
-// - If a file is replaced, the new file gets the mode and the owner of the old one. A symbolic link stays, and its
-//   target is replaced.
+// - The file is private. If it replaces one, it gets that one's owner, and its mode unless that is open to everybody.
+// - A symbolic link stays, and its target is replaced.
 // - A target that is not a regular file, such as /dev/stdout or a pipe, is written directly.
 //
 // Errors    Failure (kFailed) that names the file.
@@ -40,7 +40,7 @@ private:
     std::string name_;                 // as given, for error messages
     std::filesystem::path target_;     // empty: standard output
     std::filesystem::path temporary_;  // empty: the target is written directly
-    Descriptor file_;                  // of temporary_
+    Descriptor file_;                  // the one that this object has created
     std::ofstream stream_;
 };
 

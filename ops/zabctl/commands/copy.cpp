@@ -19,12 +19,13 @@ protected:
         app.add_option("target", wanted_.to, "Destination path; it must not exist, but its parent must")
             ->type_name(kPathType)
             ->required();
+        counter_options(app, wanted_.counters);
     }
 
     boost::asio::awaitable<void> run(Context& context) override {
         check_paths(context);
         auto* client = co_await context.client();
-        wanted_.pin = "zabctl-mv-" + hex(client->session_id());
+        wanted_.pin = ops::subtree::kPinPrefix + hex(client->session_id());
         ops::subtree::Tree tree{*client, bounds_of(context)};
         Progress progress(context.output, "");
         auto relocation = ops::subtree::relocate(tree, wanted_, shown_in(progress));
@@ -59,7 +60,8 @@ class Move : public Copy {
         Copy::declare(app);
         wanted_.moves = true;
         app.add_flag("--in-parts", wanted_.in_parts,
-                     "If the subtree is too large for one transaction, copy it and then delete it; this is not atomic");
+                     "If the subtree is too large for one transaction, copy it and then delete it; this is not atomic. "
+                     "Also finishes such a move that was interrupted");
     }
 };
 

@@ -1,10 +1,12 @@
 // `export` and `import`: subtrees as JSON lines, one node per line, parents before their children (export_format.hpp).
 //
-// Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
-// `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
+// Memory holds one batch of nodes, and what a Walk or an ImportCheck keeps.
+// `import` also reads the export of the HTTP endpoint. It reads its input three times: to check the file, to ask the
+// server, and to write.
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/export_file.hpp"
 #include "ops/subtree/import.hpp"
+#include "ops/subtree/import_check.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/atomic_file.hpp"
 #include "ops/zabctl/commands/export_format.hpp"
@@ -44,11 +46,11 @@ class Export : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
-        app.add_option(
-               "-o,--output", file_,
-               "Write to a file instead of standard output; it is created or replaced only when the export is complete")
+        app.add_option("-o,--output", file_,
+                       "Write to a private file instead of standard output; it is created or replaced only when the "
+                       "export has ended")
             ->type_name("FILE");
-        app.add_flag("--strict", strict_, "Write nothing if an ACL forbids reading any node");
+        app.add_flag("--strict", strict_, "Write nothing if an ACL hides any node or digest");
         app.add_flag("--stat", format_.with_stat, "Also write versions, zxids and times, for `zabd import --tree`");
     }
 
@@ -66,13 +68,8 @@ class Export : public Command {
         if (file) file->commit();
         if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
         context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
-        if (acls_hidden_ != 0) {
-            context.output.message(
-                fmt::format("zabctl: warning: the server hid the password digests in the ACLs of {} nodes, because "
-                            "this session may not change these ACLs; after an import, no user matches such an entry",
-                            acls_hidden_));
-        }
         skipped_.report();
+        report_hidden_digests();
     }
 
     asio::awaitable<void> write(client::Client& client, std::ostream& out, const Output& output) {
@@ -87,14 +84,31 @@ class Export : public Command {
                 continue;
             }
             const auto node = ops::subtree::found_node(std::move(*visit));
-            const auto object = format_.line(node, relative(node.path));
+            auto object = format_.line(node, relative(node.path));
             if (!object) continue;
-            out << (to_terminal_ ? json_for_terminal(object->dump()) : object->dump()) << '\n';
-            if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
+            if (++nodes_ == 1) (*object)["end_line"] = true;
+            write_line(*object, out);
             acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
-            ++nodes_;
+            if (strict_) report_hidden_digests();
             if (!to_terminal_) progress.add(1);
         }
+        Json end{{"end", true}, {"nodes", nodes_}};
+        if (!skipped_.empty()) end["hidden_by_acls"] = true;
+        write_line(end, out);
+    }
+
+    void write_line(const Json& object, std::ostream& out) const {
+        out << (to_terminal_ ? json_for_terminal(object.dump()) : object.dump()) << '\n';
+        if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
+    }
+
+    void report_hidden_digests() const {
+        if (acls_hidden_ == 0) return;
+        throw Failure(
+            kNotAllowed,
+            fmt::format("the export is incomplete: the server hid the password digests in the ACLs of {} nodes; "
+                        "add an identity that may change these ACLs with --auth",
+                        acls_hidden_));
     }
 
     /// When "/" is exported, skip /zookeeper, which every server creates itself.
@@ -118,9 +132,8 @@ T read_or_fail(Result<T> read, std::string_view effect) {
 class Import : public Command {
     std::string path_;
     std::string file_ = "-";
-    ops::subtree::Existing existing_ = ops::subtree::Existing::kFail;
+    ops::subtree::ImportOptions options_{.creates_ancestors = true};
     std::size_t batch_ = SIZE_MAX;
-    std::uint32_t advance_max_ = ops::subtree::CounterAdvancer::kDefaultBudget;
     std::size_t acls_hidden_ = 0;
 
     void declare(CLI::App& app) override {
@@ -129,26 +142,28 @@ class Import : public Command {
                        "File written by `export`, the admin UI or the HTTP API; - means standard input")
             ->type_name("FILE")
             ->capture_default_str();
-        app.add_option("--existing", existing_,
+        app.add_option("--existing", options_.existing,
                        "What to do with nodes that already exist: fail, skip or overwrite (default: fail)")
             ->transform(CLI::CheckedTransformer(ops::subtree::kExistingNames).description(""))
             ->type_name("WHAT");
         app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
             ->type_name("N")
             ->check(above_zero());
-        app.add_option("--advance-max", advance_max_,
-                       "How far to advance all sequence counters together; each number costs a create and a delete")
-            ->type_name("N")
-            ->capture_default_str();
+        app.add_flag_callback(
+            "--incomplete", [this] { options_.incomplete = ops::subtree::Incomplete::kAccept; },
+            "Import what an export has, although it is cut off, has lost lines, or lacks what ACLs hid");
+        counter_options(app, options_.counters);
     }
 
     asio::awaitable<void> run(Context& context) override {
-        if (!znode::valid_path(path_)) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
-        auto in = checked_export(context.output);
+        require_valid_path(path_);
+        ops::subtree::ImportCheck check(path_, options_);
+        auto in = checked_export(check, context.output);
         auto* client = co_await context.client();
+        ops::subtree::Tree tree{*client, bounds_of(context, batch_)};
+        co_await reported_as("imported", ask_server(check, in, tree, context.output));
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
-        ops::subtree::Tree tree{*client, bounds_of(context, batch_)};
         const auto written = co_await reported_as("imported", write(in, tree, context.output));
         context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
                             fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
@@ -163,43 +178,57 @@ class Import : public Command {
         }
     }
 
-    [[nodiscard]] ops::subtree::ExportFile checked_export(const Output& output) const {
+    [[nodiscard]] ops::subtree::ExportFile checked_export(ops::subtree::ImportCheck& check,
+                                                          const Output& output) const {
         constexpr std::string_view kEffect = "nothing was imported";
-        auto in = read_or_fail(ops::subtree::ExportFile::open(file_, path_), kEffect);
-        while (read_or_fail(in.next(), kEffect)) continue;
+        auto in = read_or_fail(ops::subtree::ExportFile::open(file_, path_, options_.incomplete), kEffect);
+        while (const auto node = read_or_fail(in.next(), kEffect)) check.announce(*node);
         if (const auto warning = in.warning()) output.warning(*warning);
         in.rewind();
         return in;
+    }
+
+    static asio::awaitable<void> ask_server(ops::subtree::ImportCheck& check, ops::subtree::ExportFile& in,
+                                            ops::subtree::Tree& tree, const Output& output) {
+        Progress progress(output, "nodes checked");
+        for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
+            progress.add(nodes.size());
+            co_await check.add(tree, nodes);
+        }
+        co_await check.finish(tree);
+        in.rewind();
     }
 
     asio::awaitable<ops::subtree::Written> write(ops::subtree::ExportFile& in, ops::subtree::Tree& tree,
                                                  const Output& output) {
         ops::subtree::Written written;
         ops::subtree::NeededCounters counters(path_);
-        ops::subtree::CounterAdvancer advancer(tree, advance_max_);
+        ops::subtree::CounterAdvancer advancer(tree, options_.counters);
         const auto effect = [&] { return fmt::format("{} nodes were imported", written.nodes); };
         {
             Progress progress(output, "nodes imported");
             for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
                 progress.add(nodes.size());
-                for (const auto& node : nodes) counters.add(node);
-                co_await ops::subtree::import_nodes(tree, std::move(nodes), existing_, written);
+                for (const auto& node : nodes) {
+                    counters.add(node);
+                    acls_hidden_ += node.kind != znode::Kind::kEphemeral && wire::hides_digests(node.acl) ? 1 : 0;
+                }
+                co_await ops::subtree::import_nodes(tree, std::move(nodes), options_.existing, written);
                 co_await advancer.advance(counters.take_if_many(), effect());
             }
             co_await advancer.advance(counters.take_all(), effect());
         }
-        if (const auto warning = advancer.warning()) output.warning(*warning);
+        if (const auto warning = advancer.finish(effect())) output.warning(*warning);
         co_return written;
     }
 
     /// Reads more nodes than fit into one transaction, or all remaining nodes.
-    std::vector<ops::subtree::ExportedNode> next_nodes(ops::subtree::ExportFile& in) {
+    static std::vector<ops::subtree::ExportedNode> next_nodes(ops::subtree::ExportFile& in) {
         constexpr std::size_t kHeldBytes = 4 << 20;
         std::vector<ops::subtree::ExportedNode> nodes;
         for (std::size_t bytes = 0; bytes < kHeldBytes;) {
             auto node = read_or_fail(in.next(), "the file has changed during the import");
             if (!node) break;
-            acls_hidden_ += node->kind != znode::Kind::kEphemeral && wire::hides_digests(node->acl) ? 1 : 0;
             bytes += sizeof *node + node->path.size() + node->bytes().size() + node->acl.size() * sizeof(wire::Acl);
             nodes.push_back(std::move(*node));
         }

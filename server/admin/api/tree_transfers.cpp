@@ -8,6 +8,7 @@
 #include "client/client.hpp"
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/import.hpp"
+#include "ops/subtree/import_check.hpp"
 #include "ops/subtree/relocation.hpp"
 #include "recipes/subtree/removal.hpp"
 #include "server/admin/api/tree_reads.hpp"
@@ -57,6 +58,9 @@ http::Response stopped_reply(const ops::subtree::Failure& stopped) {
     if (stopped.error == client::Errc::kRequestTooLarge)
         return error_reply(413, "TooLarge", message + ". Set in_parts");
     if (stopped.error == client::Errc::kNoAuth) return error_reply(403, "NoAuth", message);
+    if (stopped.error == client::Errc::kBadArguments) return error_reply(409, "CountersBehind", message);
+    if (stopped.error == client::Errc::kNodeExists) return error_reply(409, "NodeExists", message);
+    if (stopped.error == client::Errc::kInvalidAcl) return error_reply(400, "BadArguments", message);
     return error_reply(409, stopped.error == client::Errc::kBadVersion ? "BadVersion" : "Ephemeral", message);
 }
 
@@ -89,9 +93,11 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     const auto to = body.text("to");
     const bool in_parts = moves && body.flag("in_parts").value_or(false);
     const auto czxid = moves ? body.zxid("czxid") : std::nullopt;
+    const bool behind = body.flag("allow_counters_behind").value_or(false);
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
-    const ops::subtree::Relocation wanted{transferable(znode_path(call)), transferable(*to), moves, in_parts, czxid};
+    ops::subtree::Relocation wanted{transferable(znode_path(call)), transferable(*to), moves, in_parts, czxid};
+    wanted.counters.may_stay_behind = behind;
     if (znode::is_at_or_below(wanted.to, wanted.from))
         throw BadRequest{fmt::format("the target {} is inside the source {}", wanted.to, wanted.from)};
     const auto writer = co_await services.sessions.shared_only(call);
@@ -136,21 +142,30 @@ asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(ops::subtr
 asio::awaitable<http::Response> import_subtree(Services& services, const Call& call) {
     Parameters parameters(call.request);
     const auto existing = ops::subtree::kExistingNames.find(parameters.text("existing").value_or("fail"));
+    ops::subtree::ImportOptions options;
+    if (parameters.flag("incomplete")) options.incomplete = ops::subtree::Incomplete::kAccept;
+    options.counters.may_stay_behind = parameters.flag("allow_counters_behind");
     parameters.finish();
     if (existing == ops::subtree::kExistingNames.end())
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};
     const auto root = transferable(znode_path(call));
-    ops::subtree::ExportReader reader;
+    options.existing = existing->second;
+    ops::subtree::ExportReader reader(options.incomplete);
     auto nodes = co_await parse_import(reader, call.request.body, root, *call.request.memory);
     const auto writer = co_await services.sessions.shared_only(call);
     ops::subtree::Tree tree{*writer, transaction_bounds(services)};
+    ops::subtree::ImportCheck check(root, options);
+    for (const auto& node : nodes) check.announce(node);
+    co_await check.add(tree, nodes);
+    co_await check.finish(tree);
     ops::subtree::Written written;
     ops::subtree::NeededCounters counters(root);
     for (const auto& node : nodes) counters.add(node);
     co_await ops::subtree::import_nodes(tree, std::move(nodes), existing->second, written);
-    ops::subtree::CounterAdvancer advancer(tree);
-    co_await advancer.advance(counters.take_all(), fmt::format("{} nodes were imported", written.nodes));
-    written.counters_warning = advancer.warning();
+    ops::subtree::CounterAdvancer advancer(tree, options.counters);
+    const auto effect = fmt::format("{} nodes were imported", written.nodes);
+    co_await advancer.advance(counters.take_all(), effect);
+    written.counters_warning = advancer.finish(effect);
     co_return written_reply(root, written, reader.warning());
 }
 

@@ -75,6 +75,19 @@ TEST_CASE("an export of HTTP that is cut anywhere is refused", "[export]") {
     for (std::size_t size = 0; size + 1 < whole.size(); ++size) CHECK(!read_export(whole.substr(0, size)));
 }
 
+TEST_CASE("an export of zabctl that is cut anywhere is read only on request", "[export]") {
+    const std::string first = "{\"path\":\"\",\"end_line\":true}\n";
+    const auto whole = first + "{\"path\":\"/a\"}\n" + end_line(2);
+    CHECK(read_export(whole).value().size() == 2);
+    for (std::size_t size = 0; size + 1 < whole.size(); ++size) CHECK(!read_export(whole.substr(0, size)));
+
+    ExportReader reader(Incomplete::kAccept);
+    CHECK(reader.read_line(first).value());
+    CHECK(!reader.read_line("{\"pa").value());
+    CHECK(reader.finish());
+    CHECK(!reader.read_line(R"({"path":"/after-the-cut"})"));
+}
+
 TEST_CASE("fields without an effect are named in a warning", "[export]") {
     struct Case {
         std::string fields, named;
