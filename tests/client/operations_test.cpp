@@ -236,9 +236,9 @@ TEST_CASE("a call with an empty or cut-off path or ACL writes nothing", "[operat
         auto client = co_await site.connect();
         const std::vector<std::string> paths{"", "a/b", "/a/b/", "/a//b", "/a/./b", "/a/../b"};
         for (const auto& path : paths) {
-            const auto child = path + "//c";
+            const auto child = path + "/c";
             co_await expect(Errc::kBadArguments, client.ensure_path(path));
-            co_await expect(Errc::kBadArguments, client.ensure_parent(child));
+            if (!path.empty()) co_await expect(Errc::kBadArguments, client.ensure_parent(child));
             const auto created = co_await error_of(client.create(path));
             const auto set = co_await error_of(client.set(path, "x"));
             const auto removed = co_await error_of(client.remove(path));

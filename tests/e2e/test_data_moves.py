@@ -174,7 +174,6 @@ def test_an_export_that_has_lost_lines_is_imported_only_on_request(server, tmp_p
         assert {f"/http-{number}/a", f"/zabctl-{number}/a"} <= set(tree_of(server))
 
 
-READ_ONLY = {"acl": ["world:anyone:r"]}
 # What the server refuses only after many nodes: the last lines, the options, and the exit code.
 LATE_FAULTS = {
     "missing parent": ([{"path": "/no/parent"}], (), 5),
@@ -182,12 +181,13 @@ LATE_FAULTS = {
     "repeated line": ([{"path": "/0"}], (), 6),
     "unknown scheme": ([{"path": "/a", "acl": ["no:such:r"]}], (), 1),
     "auth without an identity": ([{"path": "/a", "acl": ["auth::cdrwa"]}], (), 1),
-    "closed parent": ([{"path": "/a", **READ_ONLY}, {"path": "/a/b"}], (), 9),
+    "closed parent": ([{"path": "/a", "acl": ["world:anyone:r"]}, {"path": "/a/b"}], (), 9),
     "TTLs are off": ([{"path": "/a", "kind": "ttl", "ttl_ms": 9000}], (), 1),
     "too large for the server": ([{"path": "/a", "data": "x" * 300_000}], (), 3),
     "too large for zabctl": ([{"path": "/a", "data": "x" * 2_000_000}], (), 1),
     "closed parent that exists": ([{"path": "/closed/a"}], ("--existing", "skip"), 9),
-    "data of a closed node": ([{"path": "/closed", "data": "x", **READ_ONLY}], ("--existing", "overwrite"), 9),
+    "data of a closed node": ([{"path": "/closed", "data": "x", "acl": ["world:anyone:r"]}],
+                              ("--existing", "overwrite"), 9),
     "ACL of a closed node": ([{"path": "/closed", "acl": ["world:anyone:rw"]}], ("--existing", "overwrite"), 9),
 }
 
