@@ -11,7 +11,6 @@
 #include "server/system/role_query.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/data_dir.hpp"
-#include "zab/quorum_peer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -147,7 +146,8 @@ Result<void> Runtime::Impl::run() {
     const auto role = [this]() -> Result<std::string> {
         const auto status = shells_.driver()->inspect().status();
         if (status.serving && !receiver_) return std::string(state_name(status.state));
-        return failure(ErrorKind::kIo, shells_.driver()->inspect().zab().why_not_serving());
+        const auto refusal = shells_.driver()->inspect().health().refusal;
+        return failure(ErrorKind::kIo, refusal ? refusal->text : "");
     };
     const auto ports = [this] {
         PortNumbers numbers{process_.admin_port};  // another program may have the configured one

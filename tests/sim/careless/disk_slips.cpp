@@ -60,7 +60,8 @@ void World::damage_disks() {
 void World::put_copy(Machine& machine, std::size_t age) {
     const auto& source = stage_.random.per_mille(800) ? machine : any_of(members_);
     machine.put_copy(copies_[age].at(source.id()));
-    if (std::ranges::all_of(members_, &Machine::holds_copy)) contenders_.excuse_losses(true);
+    if ((members_.size() == 1 && !machine.server().up()) || std::ranges::all_of(members_, &Machine::holds_copy))
+        contenders_.excuse_losses(true);
 }
 
 /// Without an archive, no server could know of data that have vanished from all machines.
