@@ -37,6 +37,17 @@ asio::awaitable<std::vector<Contender>> read_contenders(Handle client, std::stri
     co_return co_await in_queue_order(client, path, std::move(children.names));
 }
 
+asio::awaitable<bool> path_undoes_acl(Handle client, std::string path, client::AclList acl) {
+    const auto anybody_deletes = [](const client::AclList& list) {
+        return std::ranges::any_of(list, [](const auto& entry) {
+            return entry.id.scheme == "world" && (entry.permissions & wire::kDelete) != 0;
+        });
+    };
+    if (acl.empty() || anybody_deletes(acl)) co_return false;
+    const auto [error, found] = co_await client.get_acl(path, as_value);
+    co_return !error && anybody_deletes(found.acl);
+}
+
 asio::awaitable<bool> enter_queue(Handle client, std::string path, LockOptions options, Deadline deadline,
                                   CreateContender create, AwaitDeletion wait, Ancestors ancestors) {
     // kazoo creates the path once and then expects it to stay.

@@ -17,6 +17,9 @@ boost::asio::awaitable<std::vector<Contender>> in_queue_order(client::Handle cli
                                                               std::vector<std::string> names);
 boost::asio::awaitable<std::vector<Contender>> read_contenders(client::Handle client, std::string path);
 
+/// `acl` keeps strangers from deleting, but `path` exists, and its own ACL lets anybody delete a contender.
+boost::asio::awaitable<bool> path_undoes_acl(client::Handle client, std::string path, client::AclList acl);
+
 enum class Ancestors : std::uint8_t { kAsInOptions, kDisposable };
 
 /// Calls `create` until it succeeds. If that throws because `path` is missing or its sequence counter is exhausted,

@@ -45,9 +45,12 @@ public:
         for (std::size_t i = 0; i < nodes_.size() && overwrites(); ++i) {  // a transaction cannot set an ACL
             if (!plans_[i].acl_differs) continue;
             const auto& node = nodes_[i];
+            if (node.lacks_acl) {
+                ++written_.acls_kept;
+                continue;
+            }
             const auto [error, stat] = co_await tree_.client.set_acl(node.path, node.acl, kAsValue);
             if (error) throw Failure{error, node.path, "", effect() + ", but not the ACLs from this node on"};
-            if (node.lacks_acl) ++written_.opened;
         }
     }
 

@@ -121,7 +121,7 @@ asio::awaitable<void> ImportCheck::note_existing(Tree& tree, const ExportedNode&
             trials_.push_back({Action::kSet, {node.path, "", {}}});
         note_size(node, 0);
     }
-    if (found.acl == node.acl || wire::hides_digests(node.acl)) co_return;
+    if (node.lacks_acl || found.acl == node.acl || wire::hides_digests(node.acl)) co_return;
     const client::VersionOptions never{.version = kNoSuchVersion};  // a server checks the version last
     const auto [error, stat] = co_await tree.client.set_acl(node.path, node.acl, never, kAsValue);
     if (error && error != Errc::kBadVersion) throw Failure{error, node.path};

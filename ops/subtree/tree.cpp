@@ -19,8 +19,8 @@ bool exists(const LookedUp& node, const std::string& effect) {
 }
 
 std::optional<std::string> Written::warning() const {
-    if (opened == 0) return std::nullopt;
-    return fmt::format("{} existing nodes are now open to everybody, because their lines have no \"acl\"", opened);
+    if (acls_kept == 0) return std::nullopt;
+    return fmt::format("{} existing nodes keep their ACLs, because their lines have no \"acl\"", acls_kept);
 }
 
 }  // namespace zabd::ops::subtree

@@ -38,7 +38,7 @@ struct Written {
     std::size_t nodes = 0;
     std::size_t skipped = 0;                        // because they existed
     std::size_t ephemerals = 0;                     // left out
-    std::size_t opened = 0;                         // by an import, to everybody, because their lines had no ACL
+    std::size_t acls_kept = 0;                      // by an import that overwrites, because their lines had no ACL
     std::optional<std::string> counters_warning{};  // of a CounterAdvancer
 
     [[nodiscard]] std::optional<std::string> warning() const;

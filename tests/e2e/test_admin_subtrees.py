@@ -302,7 +302,8 @@ def test_an_import_treats_existing_nodes_as_it_is_told(server, zk, base):
     assert (zk.get(base)[0], zk.get(f"{base}/child")[0]) == (b"old", b"x")
     assert upload(server, base, file, "?existing=overwrite").json()["written"] == 2
     assert (zk.get(base)[0], zk.get_acls(base)[0][0].perms) == (b"new", 23)
-    assert "open to everybody" in upload(server, base, b'{"path":""}', "?existing=overwrite").json()["warnings"][0]
+    assert "keep their ACLs" in upload(server, base, b'{"path":""}', "?existing=overwrite").json()["warnings"][0]
+    assert zk.get_acls(base)[0][0].perms == 23
 
 
 def test_an_import_warns_of_an_extra_field_and_refuses_a_misspelt_one(server, zk, base):

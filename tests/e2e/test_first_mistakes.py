@@ -124,7 +124,14 @@ def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
     assert '"value": write "data"' in ask(*overwrite, stdin=b'{"path": "", "value": "x"}', code=FAILED).err
     assert '"acls": write "acl"' in ask(*overwrite, stdin=b'{"path": "", "acls": []}', code=FAILED).err
     ask(*overwrite, stdin=b'{"path": "", "acl": ["world:anyone:ra"]}')
-    assert "open to everybody" in ask(*overwrite, stdin=b'{"path": ""}').err
+    assert "keep their ACLs" in ask(*overwrite, stdin=b'{"path": ""}').err
+    assert (zk.get(base)[0], zk.get_acls(base)[0][0].perms) == (b"old", 17)
+
+
+def test_an_empty_file_erases_no_data(ask, zk, base, tmp_path):
+    zk.set(base, b"old")
+    (tmp_path / "generated").touch()
+    assert "generated is empty" in ask("set", base, "-f", tmp_path / "generated", code=2).err
     assert zk.get(base)[0] == b"old"
 
 

@@ -136,9 +136,9 @@ std::string SetOperation::read_data(const Context& context) const {
                                           "standard input, and `{0} ''` empties the node",
                                           command));
     auto bytes = data.read();
-    if (data.file == "-" && bytes.empty())  // the program before the pipe may have failed
-        throw Failure(
-            kUsage, fmt::format("standard input is empty, so nothing was changed; `{} ''` empties the node", command));
+    if (data.file && bytes.empty())  // the program that should have written it may have failed
+        throw Failure(kUsage, fmt::format("{} is empty, so nothing was changed; `{} ''` empties the node",
+                                          data.file == "-" ? "standard input" : *data.file, command));
     return bytes;
 }
 

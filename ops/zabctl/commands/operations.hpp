@@ -51,7 +51,7 @@ struct SetOperation {
 
     void declare(CLI::App& app);
     void add_to(client::Multi& multi, const Context& context) const;
-    /// Throws Failure (kUsage) if the data are missing, so that only '' or an empty file empties a node.
+    /// Throws Failure (kUsage) if the data are missing, or their file is empty, so that only '' empties a node.
     [[nodiscard]] std::string read_data(const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Set " + path; }

@@ -1,7 +1,6 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request attaches its session only to enter the queue. It
 // reads the queue through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "base/number.hpp"
-#include "client/as_value.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
@@ -97,7 +96,11 @@ private:
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
-        co_await check_path_protects(*shared);
+        const bool open = co_await recipes::path_undoes_acl(*shared, path_, options_.acl);
+        if (open)
+            co_return error_reply(
+                409, "OpenPath",
+                path_ + ": its ACL lets anybody delete the holder, despite acl. Protect it, or use another path");
         const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait,
                                                            recipes::Ancestors::kDisposable);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
@@ -112,17 +115,6 @@ private:
             co_return error_reply(409, "MixedContenders",
                                   path_ + ": Curator and kazoo clients use this path, and ignore each other");
         }
-    }
-
-    /// The ACL of the path decides who may delete a contender.
-    asio::awaitable<void> check_path_protects(client::Handle shared) const {
-        const auto anybody_deletes = [](const wire::AclList& acl) { return znode::allowed(acl, wire::kDelete, {}); };
-        if (options_.acl.empty() || anybody_deletes(options_.acl)) co_return;
-        const auto [error, found] = co_await shared.get_acl(path_, client::kAsValue);
-        if (!error && anybody_deletes(found.acl))
-            throw RequestFailed{error_reply(
-                409, "OpenPath",
-                path_ + ": its ACL lets anybody delete the holder, despite acl. Protect it, or use another path")};
     }
 
     asio::awaitable<void> attach() {
