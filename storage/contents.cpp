@@ -43,14 +43,14 @@ Result<std::filesystem::path> data_set_aside(Volume& files, const Layout& layout
     for (const auto& side : layout.sides()) {
         const auto names = ZABD_TRY(files.list_if_present(side.root()));
         for (const auto& name : names) {
-            const auto entry = side.root() / name;
+            auto entry = side.root() / name;
             const bool is_retired = entry.string().starts_with(side.retired_standalone().string());
             if (entry != side.home() && !is_retired && has_served(entry)) return entry;
         }
         // There `mv zabd.old zabd` puts them, once a start has created zabd/ anew.
         const auto inside = ZABD_TRY(files.list_if_present(side.home()));
         for (const auto& name : inside) {
-            const auto entry = side.home() / name;
+            auto entry = side.home() / name;
             if (files.exists(Layout::of_homes(entry, entry).format()).value_or(false) && has_served(entry))
                 return entry;
         }

@@ -12,6 +12,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -70,7 +71,7 @@ private:
             if (zxid) bases.push_back({directory, *zxid, log_.intact_until(*zxid)});
             return zxid.has_value();
         };
-        ZABD_TRY(add(layout.checkpoint(copied_)));
+        std::ignore = ZABD_TRY(add(layout.checkpoint(copied_)));
         const bool has_stable = ZABD_TRY(add(layout.stable_checkpoint(copied_)));
         // Only what the stable checkpoint reaches is known to cover the copy's start. Without it, segments must.
         const auto needed = has_stable ? bases.back().reach : log_.last() == Zxid{} ? kZxidUnknown : Zxid{};

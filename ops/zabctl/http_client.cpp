@@ -69,7 +69,7 @@ std::optional<TokenAnnouncement> announcement_at(const HttpEndpoint& endpoint, c
     socklen_t size = sizeof peer;
     if (!link || ::getsockopt(link.socket().native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
         return std::nullopt;
-    std::string text(2 * PATH_MAX, '\0');
+    std::string text(std::size_t{2} * PATH_MAX, '\0');
     link.read(text.data(), std::ssize(text));
     text.resize(static_cast<std::size_t>(link.gcount()));
     return TokenAnnouncement{std::move(text), peer.uid};

@@ -33,6 +33,7 @@ void KeyTable::mark(std::string pattern, const KeyTraits& traits) { marks_.empla
 
 std::vector<std::string_view> KeyTable::names() const {
     std::vector<std::string_view> all;
+    all.reserve(rows_.size() + marks_.size());
     for (const auto& key : rows_) all.push_back(key.name);
     for (const auto& [pattern, traits] : marks_)
         if (!pattern.ends_with('*')) all.emplace_back(pattern);

@@ -194,8 +194,10 @@ def settings(file: pathlib.Path, directory: pathlib.Path) -> dict[str, str]:
     with serving(file, directory) as values:
         def ask() -> Answer | None:
             try:
-                return http(int(values["ADMIN_PORT"]), "GET", "/api/v1/config", token="operator-token-0123456789",
-                            context=context)
+                token = "operator-token-0123456789"
+                if not re.search(r"^zabd.admin.operatorToken", file.read_text(), re.MULTILINE):
+                    token = (directory / "data/zabd/operator-token").read_text().strip()
+                return http(int(values["ADMIN_PORT"]), "GET", "/api/v1/config", token=token, context=context)
             except OSError:
                 return None
 

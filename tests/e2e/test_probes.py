@@ -55,7 +55,8 @@ def test_status_prints_the_role_and_fails_without_one(only_zabd, tmp_path):
             assert zabd("--status", ensemble[number].config_file).stdout == f"Mode: {mode}\n"
         ensemble.kill(1, 2)
         ensemble.await_mode(3, None)
-        assert "does not serve clients now: there is no leader yet" in zabd("--status", ensemble[3].config_file, code=1).stderr
+        said = zabd("--status", ensemble[3].config_file, code=1).stderr
+        assert "does not serve clients now: there is no leader yet" in said
         assert "no server answers" in zabd("--status", ensemble[1].config_file, code=1).stderr
 
 
