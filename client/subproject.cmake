@@ -29,7 +29,7 @@ function(zabd_library name)
     target_include_directories(zabd_${name} SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/include)
 endfunction()
 
-zabd_library(client base/*.cpp base/system/text_file.cpp wire/*.cpp client/*.cpp net/dns/*.cpp net/asio_impl.cpp)
+zabd_library(client base/*.cpp base/system/file_call.cpp base/system/text_file.cpp wire/*.cpp client/*.cpp net/dns/*.cpp net/asio_impl.cpp)
 target_link_libraries(zabd_client PUBLIC Boost::headers Threads::Threads)
 target_compile_definitions(zabd_client PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 

@@ -172,8 +172,8 @@ def test_a_removed_member_refuses(only_zabd, tmp_path):
         number = ensemble.followers()[0]
         assert zabctl(ensemble[ensemble.leader()].address, "reconfig", "-remove", str(number))[0] == 0
         ensemble[number].await_in_log("This server is not one of them")
-        ensemble.await_all_in()
-        assert "it has been removed" in zabd("--take-over", ensemble[number].config_file, code=1).stderr
+        ensemble.await_mode(number, None)
+        assert "it does not serve clients now" in zabd("--take-over", ensemble[number].config_file, code=1).stderr
 
 
 def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_path):
