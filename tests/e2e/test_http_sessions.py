@@ -211,7 +211,8 @@ def test_a_release_without_a_token_ends_only_a_wait(members, path):
     one = members[0]
     owner, lock = Owner(one), f"locks{path}"
     held = owner.done(one, "POST", lock, {"identifier": "holder"})["node"]
-    assert refusal(owner.ask(one, "DELETE", f"{lock}?identifier=holder")) == (409, "TokenNeeded")
+    for release in (f"{lock}?identifier=holder", lock):
+        assert refusal(owner.ask(one, "DELETE", release)) == (409, "TokenNeeded")
     with owner.waiting(one, lock) as wait:
         await_queue(one, path, 2)
         assert not owner.done(one, "DELETE", f"{lock}?identifier=another")["released"]

@@ -151,7 +151,7 @@ CASES = {
     "renewOwnSession": [("/api/v1/sessions/renew", 200)],
     "requestLock": [("/api/v1/locks/l", {"wait_ms": 0, "identifier": "me"}, 200),
                     ("/api/v1/locks/locks", {"wait_ms": 0}, 409)],
-    "releaseLock": [("/api/v1/locks/l", 200), ("/api/v1/locks/l?token=1a", 400),
+    "releaseLock": [("/api/v1/locks/l?token=1", 200), ("/api/v1/locks/l?token=1a", 400),
                     ("/api/v1/locks/l?identifier=me", 409)],
     "requestLeadership": [("/api/v1/elections/e", 200)],
     "releaseLeadership": [("/api/v1/elections/e", 409), ("/api/v1/elections/e?token=1", 200)],

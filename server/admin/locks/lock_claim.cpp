@@ -166,8 +166,13 @@ asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Work
     auto outcome = WaitEnded::kNoNode;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await contenders_of(owner, path, worker);
-        if (own.empty()) co_return outcome;
+        if (own.empty() && (worker || outcome == WaitEnded::kYes)) co_return outcome;
         const auto queue = co_await recipes::read_contenders(owner, path);
+        if (own.empty()) {  // a caller that names no worker may mean the one that holds
+            const auto all = co_await own_contenders(owner, path);
+            const bool holds = !all.empty() && recipes::place_of(queue, znode::base_name(all.front().contender)) == 0U;
+            co_return holds ? WaitEnded::kHolds : outcome;
+        }
         const auto index = recipes::place_of(queue, znode::base_name(own.back().contender));
         if (!index) continue;
         const auto* blocker = recipes::blocker_of(queue, *index);
