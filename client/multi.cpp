@@ -44,9 +44,10 @@ Multi& Multi::check(std::string_view path, std::int32_t version) {
     return *this;
 }
 
-Multi& Multi::if_czxid(std::optional<Zxid> czxid) {
+Multi& Multi::if_czxid(std::optional<Zxid> czxid, std::optional<std::int32_t> aversion) {
     ZABD_ASSERT(!operations_.empty());
     operations_.back().czxid = czxid;
+    operations_.back().aversion = aversion;
     return *this;
 }
 

@@ -31,7 +31,8 @@ public:
     /// its version differs.
     Multi& check(std::string_view path, std::int32_t version = kAnyVersion);
     /// Adds the condition of VersionOptions::czxid to the last operation, which must be a set, remove or check.
-    Multi& if_czxid(std::optional<Zxid> czxid);
+    /// With `aversion`, the node's ACL must also have that version.
+    Multi& if_czxid(std::optional<Zxid> czxid, std::optional<std::int32_t> aversion = {});
 
     /// Adds all operations of `other` at the end.
     Multi& append(const Multi& other);
@@ -51,6 +52,7 @@ private:
         std::int32_t version = kAnyVersion;
         bool null_data = false;
         std::optional<Zxid> czxid{};
+        std::optional<std::int32_t> aversion{};
     };
     std::vector<Operation> operations_;
 };

@@ -141,8 +141,10 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
     wire::encode(out, wire::RequestHeader{0, request.op});
     std::vector<wire::CzxidCondition> conditions;
     for (const auto& operation : multi.operations_) {
-        if (operation.czxid)
-            conditions.push_back({static_cast<std::int32_t>(request.operations.size()), *operation.czxid});
+        const auto index = static_cast<std::int32_t>(request.operations.size());
+        if (operation.czxid && operation.aversion)
+            conditions.push_back({index, Zxid{static_cast<std::uint32_t>(*operation.aversion)}});
+        if (operation.czxid) conditions.push_back({index, *operation.czxid});
         if (operation.op == OpCode::kError) request.error = Errc::kBadArguments;
         wire::encode(out, wire::MultiHeader{.op = operation.op});
         auto path = absolute_new(request, operation.path, operation.mode);

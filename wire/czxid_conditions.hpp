@@ -2,8 +2,9 @@
 // czxid. A version alone cannot tell a node from a later one at the same path.
 //
 // Format    After the request's own fields: a vector of CzxidCondition, and kCzxidMark. No transaction contains them.
+//           If an operation has two entries, the first has the aversion that the node must have, in place of a czxid.
 //
-// ZooKeeper and 0.3.0 do not read the conditions.
+// ZooKeeper does not read the conditions. 0.6.0 reads only the last entry of each operation.
 #pragma once
 
 #include "base/ids.hpp"

@@ -67,7 +67,7 @@ public:
         : state_(state), overlay_(overlay), options_(options), context_(context) {}
 
     ErrorCode run(RequestedOperation& operation, std::string& body) {
-        czxid_wanted_ = operation.czxid;
+        condition_ = operation.condition;
         return std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
     }
     void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
@@ -93,7 +93,7 @@ private:
     [[nodiscard]] ErrorCode check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
                                         const Creation& creation);
     [[nodiscard]] bool is_expected(const PendingNode& node, std::int32_t version_wanted, std::int32_t version) const {
-        return version_matches(version_wanted, version) && czxid_wanted_.value_or(node.czxid) == node.czxid;
+        return version_matches(version_wanted, version) && condition_.holds(node.czxid, node.aversion);
     }
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
@@ -108,7 +108,7 @@ private:
     Overlay& overlay_;
     const PrepareOptions& options_;
     const WriteContext& context_;
-    std::optional<Zxid> czxid_wanted_;  // by the operation that is being checked
+    NodeCondition condition_;  // of the operation that is being checked
     Prepared prepared_;
     Permissions permissions_{context_.identities};
     std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_

@@ -77,7 +77,9 @@ void read_czxid_conditions(wire::Decoder& in, std::span<RequestedOperation> oper
     for (const auto& condition : next<std::vector<wire::CzxidCondition>>(in)) {
         const auto index = static_cast<std::size_t>(condition.operation);
         if (index >= operations.size() || !takes_czxid_condition(operations[index])) return in.fail();
-        operations[index].czxid = condition.czxid;
+        auto& [czxid, aversion] = operations[index].condition;
+        if (czxid) aversion = static_cast<std::int32_t>(czxid->value);
+        czxid = condition.czxid;
     }
     if (in.rest() != wire::kCzxidMark) in.fail();
 }
@@ -107,7 +109,7 @@ std::optional<std::vector<RequestedOperation>> decode_multi_request(std::string_
     operations.reserve(kUsualMax);
     while (const auto requested = wire::next_in_multi(in)) {
         operations.push_back(next_operation(*requested, in));
-        auto& [op, request, czxid, bytes_after] = operations.back();
+        auto& [op, request, condition, bytes_after] = operations.back();
         bytes_after = in.rest().size();
         if (in.failed() || !allowed_in_multi(op)) return std::nullopt;
         if (const auto* creation = std::get_if<Creation>(&request)) op = op_by_flags(op, creation->node.mode);
@@ -147,7 +149,7 @@ std::string resolve_czxid_conditions(OpCode op, std::string_view body, const Tre
         const auto path = requested_path(operation);
         const auto* node = deleted.contains(path) ? nullptr : tree.find(path);
         if (operation.op == OpCode::kDelete) deleted.insert(path);
-        if (!operation.czxid || (node && node->czxid == *operation.czxid)) continue;
+        if (!operation.condition.czxid || (node && operation.condition.holds(node->czxid, node->aversion()))) continue;
         const bool wrapped = node && (operation.op == OpCode::kSetAcl ? node->aversion() : node->version()) < 0;
         const auto version_at = body.size() - operation.bytes_after - sizeof(std::int32_t);  // the last field
         wire::InPlaceEncoder(&plain[version_at]).put_int(wrapped ? INT32_MAX : -2);          // 2^31 writes away

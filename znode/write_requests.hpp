@@ -28,10 +28,20 @@ struct Creation {
 using WriteRecord = std::variant<Creation, wire::VersionedRequest, wire::SetDataRequest, wire::SetAclRequest,
                                  wire::PathRequest, wire::RemoveRecursiveRequest, wire::CheckStatRequest>;
 
+/// What an operation's node must have, besides its version (wire/czxid_conditions.hpp).
+struct NodeCondition {
+    std::optional<Zxid> czxid{};
+    std::optional<std::int32_t> aversion{};
+
+    [[nodiscard]] bool holds(Zxid czxid_found, std::int32_t aversion_found) const {
+        return czxid.value_or(czxid_found) == czxid_found && aversion.value_or(aversion_found) == aversion_found;
+    }
+};
+
 struct RequestedOperation {
     wire::OpCode op = wire::OpCode::kError;
     WriteRecord request;
-    std::optional<Zxid> czxid{};  // that its node must have
+    NodeCondition condition{};
     std::size_t bytes_after = 0;  // in the body
 };
 

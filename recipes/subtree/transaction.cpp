@@ -50,12 +50,12 @@ void Transaction::set(const std::string& path, const std::optional<std::string>&
 
 void Transaction::remove(const std::string& path, const Condition& condition) {
     note_probe(path, true);
-    multi_.remove(path, condition.version).if_czxid(condition.czxid);
+    multi_.remove(path, condition.version).if_czxid(condition.czxid, condition.aversion);
     note(path);
 }
 
 void Transaction::check(const std::string& path, const Condition& condition) {
-    multi_.check(path, condition.version).if_czxid(condition.czxid);
+    multi_.check(path, condition.version).if_czxid(condition.czxid, condition.aversion);
     note(path);
 }
 

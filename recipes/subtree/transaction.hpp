@@ -27,6 +27,7 @@ struct Bounds {
 struct Condition {
     std::int32_t version = client::kAnyVersion;
     std::optional<Zxid> czxid{};
+    std::optional<std::int32_t> aversion{};  // only with a czxid
 };
 
 class Transaction {

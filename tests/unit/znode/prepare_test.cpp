@@ -861,6 +861,21 @@ TEST_CASE("a czxid condition refuses a node that was replaced", "[znode][prepare
     }
 }
 
+TEST_CASE("a second condition refuses a node whose ACL was set", "[znode][prepare]") {
+    Leader leader;
+    leader.create("/a");
+    leader.propose(OpCode::kSetAcl, wire::encoded(wire::SetAclRequest{"/a", kOpen, -1}));
+    const auto removal = [&](std::uint64_t aversion) {
+        const std::vector<wire::CzxidCondition> conditions{{0, Zxid{aversion}}, {0, leader.stat("/a").czxid}};
+        return wire::encoded(VersionedRequest{"/a", -1}) + wire::encoded(conditions) + std::string(wire::kCzxidMark);
+    };
+    CHECK(error_of(leader.propose(OpCode::kDelete, removal(0))) == ErrorCode::kBadVersion);
+    while (!leader.in_flight.empty()) leader.apply_oldest();
+    const auto plain = resolve_czxid_conditions(OpCode::kDelete, removal(0), leader.state.tree);
+    CHECK(error_of(leader.propose(OpCode::kDelete, plain)) == ErrorCode::kBadVersion);
+    CHECK(error_of(leader.propose(OpCode::kDelete, removal(1))) == ErrorCode::kOk);
+}
+
 TEST_CASE("a czxid condition in a multi belongs to one operation", "[znode][prepare]") {
     using enum ErrorCode;
     Leader leader;
