@@ -142,7 +142,7 @@ asio::awaitable<void> Handle::ensure_path(std::string path, const CreateOptions&
 asio::awaitable<void> Handle::ensure_parent(std::string_view path, const CreateOptions& options) const {
     const auto engine = alive();
     const auto parent = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
-    return make_path(engine, std::string(parent), options.mode, engine->acl_of(options), PathEnd::kParent);
+    return make_path(engine, std::string(parent), options.mode, engine->acl_of(options), PathEnd::kAncestor);
 }
 
 asio::awaitable<Watch> Handle::watch(std::string path, bool recursive, std::size_t capacity) const {

@@ -172,7 +172,7 @@ public:
     [[nodiscard]] boost::asio::awaitable<void> ensure_parent(std::string_view path,
                                                              const CreateOptions& options = {}) const;
     /// The same, and creates the node too. If there is an ACL or a default one, the node gets it in any case. Existing
-    /// nodes stay as they are.
+    /// nodes stay as they are, but a path that a lock has created is no longer cleaned up.
     boost::asio::awaitable<void> ensure_path(std::string path, const CreateOptions& options = {}) const;
 
     /// Replaces the data. The result is the new Stat. Errors: kNoNode, kBadVersion.

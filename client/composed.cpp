@@ -293,6 +293,13 @@ asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path
     if (unknown && unknown != Errc::kNoAuth) fail(*engine, asked, unknown);
     if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer && mode != kDisposable)
         fail(*engine, asked, Errc::kBadArguments);
+    if (stat && mode == CreateMode::kPersistent && last != PathEnd::kAncestor && wire::is_disposable(*stat)) {
+        const VersionOptions unwritten{.version = wire::kDisposableVersion};  // any write makes the node stay
+        const auto [error, written] = co_await send_request<Stat>(engine, below_chroot.set(path, {}, unwritten));
+        if (error == Errc::kNoNode || error == Errc::kConnectionLoss)
+            co_return co_await make_path(std::move(engine), std::move(path), mode, std::move(acl), last);
+        if (error && error != Errc::kBadVersion && error != Errc::kNoAuth) fail(*engine, asked, error);
+    }
     if (stat) co_return;
     // Go up to the first ancestor that exists (the chroot's own nodes included), then down again. So the client sends
     // no request for higher nodes, which it may have no permission for.

@@ -22,8 +22,8 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
 /// For ensure_path(): the nodes are disposable (wire/disposable.hpp), or just persistent if their ACL lets us not write.
 inline constexpr auto kDisposable = static_cast<CreateMode>(-1);
 
-/// Whether the last node of a path gets the given ACL, or is a parent like those above it.
-enum class PathEnd : std::uint8_t { kNode, kParent };
+/// The last node of a path gets the given ACL, or that of a parent. An ancestor does too, and is needed only for a child.
+enum class PathEnd : std::uint8_t { kNode, kParent, kAncestor };
 
 /// Client::ensure_path() and ensure_parent().
 boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl,

@@ -16,6 +16,22 @@ using client::CreateMode;
 using client::Errc;
 using client::Handle;
 
+namespace {
+
+/// `acl` keeps strangers from deleting, but `path` exists, and its own ACL lets anybody delete a contender.
+asio::awaitable<bool> path_undoes_acl(Handle client, std::string path, client::AclList acl) {
+    const auto anybody_deletes = [](const client::AclList& list) {
+        return std::ranges::any_of(list, [](const auto& entry) {
+            return entry.id.scheme == "world" && (entry.permissions & wire::kDelete) != 0;
+        });
+    };
+    if (anybody_deletes(acl)) co_return false;
+    const auto [error, found] = co_await client.get_acl(path, as_value);
+    co_return !error && anybody_deletes(found.acl);
+}
+
+}  // namespace
+
 asio::awaitable<std::vector<Contender>> in_queue_order(Handle client, std::string path,
                                                        std::vector<std::string> names) {
     auto contenders = parse_contenders(names);
@@ -37,23 +53,16 @@ asio::awaitable<std::vector<Contender>> read_contenders(Handle client, std::stri
     co_return co_await in_queue_order(client, path, std::move(children.names));
 }
 
-asio::awaitable<bool> path_undoes_acl(Handle client, std::string path, client::AclList acl) {
-    const auto anybody_deletes = [](const client::AclList& list) {
-        return std::ranges::any_of(list, [](const auto& entry) {
-            return entry.id.scheme == "world" && (entry.permissions & wire::kDelete) != 0;
-        });
-    };
-    if (acl.empty() || anybody_deletes(acl)) co_return false;
-    const auto [error, found] = co_await client.get_acl(path, as_value);
-    co_return !error && anybody_deletes(found.acl);
-}
-
 asio::awaitable<bool> enter_queue(Handle client, std::string path, LockOptions options, Deadline deadline,
                                   CreateContender create, AwaitDeletion wait, Ancestors ancestors) {
     // kazoo creates the path once and then expects it to stay.
     const auto mode = options.flavor == Flavor::kKazoo ? CreateMode::kPersistent
                       : options.container_parents      ? CreateMode::kContainer
                                                        : client::kDisposable;
+    if (!options.acl.empty()) {
+        const bool open = co_await path_undoes_acl(client, path, options.acl);
+        if (open) fail(LockErrc::kOpenPath, path);
+    }
     SequenceReset reset(client, path, std::move(wait));
     for (;;) {
         bool missing = false;

@@ -17,13 +17,10 @@ boost::asio::awaitable<std::vector<Contender>> in_queue_order(client::Handle cli
                                                               std::vector<std::string> names);
 boost::asio::awaitable<std::vector<Contender>> read_contenders(client::Handle client, std::string path);
 
-/// `acl` keeps strangers from deleting, but `path` exists, and its own ACL lets anybody delete a contender.
-boost::asio::awaitable<bool> path_undoes_acl(client::Handle client, std::string path, client::AclList acl);
-
 enum class Ancestors : std::uint8_t { kAsInOptions, kDisposable };
 
 /// Calls `create` until it succeeds. If that throws because `path` is missing or its sequence counter is exhausted,
-/// creates `path` anew. False: `wait` timed out before the counter could be reset.
+/// creates `path` anew. False: `wait` timed out before the counter could be reset. Throws kOpenPath.
 using CreateContender = std::function<boost::asio::awaitable<void>()>;
 boost::asio::awaitable<bool> enter_queue(client::Handle client, std::string path, LockOptions options,
                                          Deadline deadline, CreateContender create, AwaitDeletion wait,

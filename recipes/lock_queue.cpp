@@ -34,6 +34,9 @@ public:
             case LockErrc::kOwnerBusy: return "the owner already waits for this lock";
             case LockErrc::kLimitDiffers: return "other clients use the semaphore with another number of leases";
             case LockErrc::kFenced: return "the grant was lost, so the write was refused";
+            case LockErrc::kOpenPath:
+                return "its ACL lets anybody delete the holder, despite the lock's ACL. Protect it, or use another "
+                       "path";
         }
         return "unknown";
     }

@@ -44,6 +44,7 @@ enum class LockErrc {
     kOwnerBusy,            // the owner already waits for this re-entrant lock
     kLimitDiffers,         // other clients use this semaphore with a different number of leases
     kFenced,               // the write was refused, because its grant was lost
+    kOpenPath,             // the lock has an ACL, but that of its path lets anybody delete the holder
 };
 
 const std::error_category& lock_category() noexcept;

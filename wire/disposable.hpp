@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "wire/stat.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,6 +19,11 @@ inline constexpr std::int32_t kDisposableVersion = 2;
 /// For a persistent node.
 [[nodiscard]] constexpr bool has_disposable_mark(std::int32_t version, Zxid czxid, Zxid mzxid, std::size_t data_bytes) {
     return version == kDisposableVersion && mzxid == czxid && data_bytes == 0;
+}
+
+[[nodiscard]] constexpr bool is_disposable(const Stat& stat) {
+    return stat.ephemeral_owner == 0 && stat.aversion == 0 &&
+           has_disposable_mark(stat.version, stat.czxid, stat.mzxid, static_cast<std::size_t>(stat.data_length));
 }
 
 }  // namespace zabd::wire

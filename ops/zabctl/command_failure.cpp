@@ -124,6 +124,7 @@ Failure failure_of(const boost::system::error_code& error, const std::string& wh
         return {
             kCannotConnect,
             fmt::format("the session expired during the wait for {}, or somebody deleted its node; try again", place)};
+    if (error == recipes::LockErrc::kOpenPath) return {kUsage, fmt::format("{}: {}", place, error.message())};
     for (const auto& [errc, code, text, zkcli] : kExplanations) {
         if (error != errc) continue;
         const auto message = fmt::format(fmt::runtime(text), place);

@@ -17,6 +17,7 @@ static_assert(same_number(Errc::kMixedContenders, recipes::LockErrc::kMixedConte
 static_assert(same_number(Errc::kContenderGone, recipes::LockErrc::kContenderGone));
 static_assert(same_number(Errc::kLimitDiffers, recipes::LockErrc::kLimitDiffers));
 static_assert(same_number(Errc::kFenced, recipes::LockErrc::kFenced));
+static_assert(same_number(Errc::kOpenPath, recipes::LockErrc::kOpenPath));
 
 std::error_code inner_code(Errc code) {
     const int number = std::to_underlying(code);

@@ -68,6 +68,7 @@ enum class Errc {
     kContenderGone = 2,        // the session expired during the wait for a grant, or its node was deleted: see Lock
     kLimitDiffers = 4,         // other clients give the semaphore another number of leases
     kFenced = 5,               // the write was refused, because its grant was lost
+    kOpenPath = 6,             // the lock has an ACL, but that of its path lets anybody delete the holder
     kOutOfRange = 100,         // a counter would overflow, or a tree exceeds the limits of its cache
 };
 

@@ -75,6 +75,27 @@ TEST_CASE("simple: all that a client creates gets its default ACL", "[simple]") 
     CHECK(acl_at(client, "/given") == "anyone:1");
 }
 
+TEST_CASE("simple: a lock with an ACL refuses a path in which anybody may delete", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    client.add_auth("digest", "ann:secret");
+    client.create("/open");
+    CHECK(refusal_of([&] { return Lock(client, "/open", {.acl = {kCreator}}).acquire(); }) == Errc::kOpenPath);
+    CHECK(client.children("/open").empty());
+    CHECK(Lock(client, "/own", {.acl = {kCreator}}).acquire().held());
+}
+
+TEST_CASE("simple: ensure_path writes a path that a lock has created, so that it stays", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    const auto grant = Lock(client, "/report").acquire();
+    client.ensure_path("/report");
+    client.ensure_path("/report");
+    const auto stat = client.get("/report").stat;
+    CHECK(stat.version == 3);
+    CHECK(stat.mzxid != stat.czxid);
+}
+
 TEST_CASE("simple: observers create nothing, and need no right to", "[simple]") {
     const Site site;
     Client writer(site.connection_string());

@@ -5,7 +5,6 @@
 #include "ops/zabctl/job/job.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
 #include "recipes/lock.hpp"
-#include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/within.hpp"
 
@@ -168,6 +167,8 @@ class RunUnderLock : public Command {
                                            .container_parents = container_parents_};
         const auto words = command_words();
         require_valid_path(path_);
+        if (path_ == "/" && !words.empty())  // what is left of /$NAME
+            throw Failure(kUsage, "/ is no path for a lock: name a node below it; nothing was run");
         std::optional<JobSignals> signals;
         if (!words.empty()) signals.emplace();
         auto* client = co_await context.client();
@@ -176,11 +177,6 @@ class RunUnderLock : public Command {
             co_await list(*client, recipe, context.output);
             co_return;
         }
-        const bool open = co_await recipes::path_undoes_acl(*client, path_, of_lock.acl);
-        if (open)
-            throw Failure(
-                kUsage,
-                path_ + ": its ACL lets anybody delete the holder, despite --acl. Protect it, or use another path");
         using namespace asio::experimental::awaitable_operators;
         const auto first =
             co_await (contend(recipe) || report_holder(recipe, *client, context.output) || end_if_delayed(context));

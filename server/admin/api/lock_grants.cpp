@@ -38,6 +38,7 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
     const std::error_code error = failure.code();
     if (error == client::Errc::kBadArguments)
         return error_reply(409, "NotGranted", failure.what());  // see SequenceReset
+    if (error == recipes::LockErrc::kOpenPath) return error_reply(409, "OpenPath", failure.what());
     const bool refused = error == client::Errc::kSystemError;
     const bool interrupted = !refused && (client::is_retryable(error) || error == client::Errc::kClosed);
     if (!interrupted) return failure_reply(error, path);
@@ -96,11 +97,6 @@ private:
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
-        const bool open = co_await recipes::path_undoes_acl(*shared, path_, options_.acl);
-        if (open)
-            co_return error_reply(
-                409, "OpenPath",
-                path_ + ": its ACL lets anybody delete the holder, despite acl. Protect it, or use another path");
         const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait,
                                                            recipes::Ancestors::kDisposable);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
