@@ -165,7 +165,7 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     stage_ = Stage::kSettings;
     if (place_ == Place::kProcess) add_stored_settings();
     for (const auto& word : identity_words_) settings_.identities.push_back(parse_identity(word));
-    if (!settings_.zkcli) std::ranges::for_each(settings_.identities, require_password);
+    if (!settings_.zkcli) require_complete(settings_);
     if (settings_.zkcli) static_cast<void>(parse_server(settings_.server));
     stage_ = Stage::kDone;
     Invocation invocation{settings_, nullptr, {}};

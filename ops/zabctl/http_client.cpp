@@ -393,13 +393,11 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given,
                 fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
         co_return advertised_endpoint(context, server, *answer);
     }
-    // Never fall back to plaintext: a host that has failed TLS verification must not get the token.
-    if (context.client_options().tls) {
-        throw Failure(kCannotConnect, fmt::format("{} does not answer with TLS and a trusted certificate. Set the "
-                                                  "server's HTTP endpoint with --http",
-                                                  text_of(servers.front())));
-    }
-    co_return advertised_endpoint(context, servers.front(), {});
+    // Never guess a port: another server may have it, and a host that has failed TLS verification must not get the token.
+    throw Failure(kCannotConnect,
+                  fmt::format("{} does not answer{}. Check --server, or set the server's HTTP endpoint with --http",
+                              text_of(servers.front()),
+                              context.client_options().tls ? " with TLS and a trusted certificate" : ""));
 }
 
 }  // namespace zabd::zabctl

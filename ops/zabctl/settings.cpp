@@ -191,10 +191,18 @@ AuthArguments parse_identity(const std::string& word) {
     return {word.substr(0, colon), word.substr(colon + 1)};
 }
 
-void require_password(const AuthArguments& identity) {
+void require_complete(const AuthArguments& identity) {
     const auto& text = identity.credentials;
-    if (identity.scheme == "digest" && (text.empty() || text.find(':') == text.size() - 1))
+    if (identity.scheme != "digest") return;
+    if (text.empty() || text.find(':') == text.size() - 1)
         throw Failure(kUsage, "the password is empty; digest credentials are user:password");
+    if (text.starts_with(':')) throw Failure(kUsage, "the user is empty; digest credentials are user:password");
+}
+
+void require_complete(const Settings& settings) {
+    for (const auto& identity : settings.identities) require_complete(identity);
+    if (settings.server.ends_with('/'))  // what is left of $SERVERS/$CHROOT
+        throw Failure(kUsage, printable(settings.server) + ": the chroot is cut off; complete it, or remove the slash");
 }
 
 Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {

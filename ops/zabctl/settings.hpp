@@ -21,7 +21,9 @@ struct AuthArguments {
 /// Parses "scheme:credentials". Throws Failure (kUsage).
 [[nodiscard]] AuthArguments parse_identity(const std::string& word);
 /// Throws Failure (kUsage) if digest credentials are cut off. A server accepts them, as an identity that anybody can guess.
-void require_password(const AuthArguments& identity);
+void require_complete(const AuthArguments& identity);
+/// The same for all identities, and for the chroot.
+void require_complete(const Settings& settings);
 
 struct Settings {
     std::string server = kDefaultServer;  // connection string: servers and chroot

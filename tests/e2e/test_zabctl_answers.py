@@ -84,6 +84,14 @@ def test_status_fails_if_a_server_only_reads(mode: str, code: int) -> None:
     assert (result.returncode, mode in result.stdout) == (code, True), result
 
 
+def test_no_http_port_is_guessed_for_a_server_that_is_down() -> None:
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{unused.getsockname()[1]}"
+        result = zabctl("--server", address, "locks")
+    assert (result.returncode, f"{address} does not answer" in result.stderr) == (CANNOT_CONNECT, True), result
+
+
 def test_a_version_that_is_no_number_is_refused_before_a_server_is_asked() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))

@@ -116,6 +116,12 @@ def test_a_slip_in_a_setting_is_refused(accepted, setting):
     assert accepted([setting, *words, "set", "/a/b", "x"] for words in variants(SETTINGS[setting])) == []
 
 
+def test_what_is_left_of_a_name_a_user_or_a_chroot_is_refused(accepted, server):
+    assert accepted([*([command, "/", "--", *JOB.split()] for command in ("lock", "elect")),
+                     ["--auth", "digest::secret", "set", "/a/b", "x"], ["addauth", "digest", ":secret"],
+                     ["--server", server.address + "/", "set", "/a/b", "x"]]) == []
+
+
 def test_the_sweep_notices_an_accepted_call(accepted):
     assert accepted([["set", "/a/b", "x"], ["get", "/a/b"], ["get", "/none"]]) == ["set /a/b x", "get /a/b"]
 

@@ -105,7 +105,7 @@ class AddAuth : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        if (!context.output.zkcli()) require_password(identity_);
+        if (!context.output.zkcli()) require_complete(identity_);
         co_await context.add_identity(identity_);
         context.output.show({{"scheme", identity_.scheme}});
     }
