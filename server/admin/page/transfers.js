@@ -20,6 +20,13 @@ function targetField(value) {
     return { field, ready, element: [h('label', 'Target path', field), completePaths(field)] };
 }
 
+function choice(title) {
+    const box = h('input', { type: 'checkbox' });
+    return { box, element: h('label.choice', box, title) };
+}
+
+const countersChoice = () => choice('even if sequence numbers may then repeat');
+
 function told(verb, { path, written, skipped, ephemerals, warnings = [] }) {
     const left = [skipped && `${count(skipped)} existing`, ephemerals && `${count(ephemerals)} ephemeral`];
     const without = skipped || ephemerals ? `; left out: ${left.filter(Boolean).join(', ')}` : '';
@@ -31,28 +38,28 @@ function told(verb, { path, written, skipped, ephemerals, warnings = [] }) {
 export function copyTree(path) {
     const { field, ready, element } = targetField(`${path}-copy`);
     const hint = h('p.hint', 'The node and all below it are copied with their ACLs, except ephemeral nodes.');
-    return formDialog(`Copy ${path}`, h('div.stack', element, hint), {
+    const behind = countersChoice();
+    const body = () => ({ to: field.value, allow_counters_behind: behind.box.checked });
+    return formDialog(`Copy ${path}`, h('div.stack', element, hint, behind.element), {
         fields: { Target: field },
         button: 'Copy',
         ready,
-        act: async () => told('Copied', await postSlowly(transferAddress('copy', path), { to: field.value })),
+        act: async () => told('Copied', await postSlowly(transferAddress('copy', path), body())),
     });
 }
 
 export function moveTree(path, { czxid }) {
     const { field, ready, element } = targetField(path);
-    const in_parts = h('input', { type: 'checkbox' });
+    const parts = choice('in several transactions, if one is too small');
+    const behind = countersChoice();
     const content = h(
         'div.stack',
         element,
-        h(
-            'p.hint',
-            'The node and all below it are recreated at the target and deleted here. Versions, times and the counters of ',
-            'sequential nodes start again.',
-        ),
-        h('label.choice', in_parts, 'in several transactions, if one is too small'),
+        h('p.hint', 'The node and all below it are recreated at the target and deleted here. Versions and times start again.'),
+        parts.element,
+        behind.element,
     );
-    const body = () => ({ to: field.value, in_parts: in_parts.checked, czxid });
+    const body = () => ({ to: field.value, in_parts: parts.box.checked, allow_counters_behind: behind.box.checked, czxid });
     return formDialog(`Move ${path}`, content, {
         fields: { Target: field },
         button: 'Move',
@@ -72,14 +79,19 @@ export function importTree(parent) {
         'select',
         EXISTING.map(([value, title]) => h('option', { value }, title)),
     );
+    const incomplete = choice('even if the export is incomplete');
+    const behind = countersChoice();
     const content = h(
         'div.stack',
         h('label', 'File, from Export or from zabctl export', file),
         element,
         h('p.hint', 'The first node of the file goes to this path, and the others below it.'),
         h('label', 'If a node exists', existing),
+        incomplete.element,
+        behind.element,
     );
-    const where = () => `${transferAddress('import', field.value)}?existing=${existing.value}`;
+    const query = () => ({ existing: existing.value, incomplete: incomplete.box.checked, allow_counters_behind: behind.box.checked });
+    const where = () => `${transferAddress('import', field.value)}?${new URLSearchParams(query())}`;
     return formDialog(`Import a subtree at ${parent}`, content, {
         fields: { Target: field },
         button: 'Import',
