@@ -188,6 +188,12 @@ struct Status {
     Millis uptime{0};
     std::uint64_t latency_ms_max_recent = 0;  // of the last second or two
     Counters counters;
+
+    /// How much the state may still grow. nullopt: any.
+    [[nodiscard]] std::optional<std::uint64_t> free_state_bytes() const {
+        if (state_bytes_max == 0) return std::nullopt;
+        return state_bytes < state_bytes_max ? state_bytes_max - state_bytes : 0;
+    }
 };
 
 struct ConnectionStatus {

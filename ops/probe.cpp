@@ -48,6 +48,8 @@ void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answ
         answer.outstanding = parse_number<std::uint64_t>(value);
     } else if (name == "Node count") {
         answer.nodes = parse_number<std::uint64_t>(value);
+    } else if (name == "Tree bytes free") {
+        answer.tree_bytes_free = parse_number<std::uint64_t>(value);
     } else if (name == "Zxid") {
         if (const auto zxid = parse_hex(value)) answer.zxid = Zxid{*zxid};
     } else if (name == "Mode") {

@@ -32,10 +32,11 @@ struct SrvrAnswer {
     std::optional<std::uint64_t> nodes{};
     std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"
     std::optional<double> latency_avg_ms{};
-    std::optional<std::string> version{};        // its first 80 bytes
-    std::optional<ServerId> id{};                // ZooKeeper does not report it
-    std::optional<wire::HealthRecord> health{};  // only in an answer to hlth
-    std::string configuration{};                 // likewise: /zookeeper/config, if every client may read it
+    std::optional<std::string> version{};            // its first 80 bytes
+    std::optional<ServerId> id{};                    // ZooKeeper does not report it
+    std::optional<wire::HealthRecord> health{};      // only in an answer to hlth
+    std::optional<std::uint64_t> tree_bytes_free{};  // likewise
+    std::string configuration{};                     // likewise: /zookeeper/config, if every client may read it
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
     /// False also if the answer has no version.

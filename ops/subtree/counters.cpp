@@ -63,6 +63,12 @@ std::int64_t NeededCounters::of(std::string_view path) const {
     return found == by_path_.end() ? 0 : found->second.value();
 }
 
+NeededCounters::ByPath NeededCounters::behind() const {
+    auto found = by_path_;
+    std::erase_if(found, [](const auto& one) { return !one.second.is_behind(); });
+    return found;
+}
+
 NeededCounters::ByPath NeededCounters::take_if_many() {
     constexpr std::size_t kHeldBytesMax = 4 << 20;
     if (bytes_added_ < kHeldBytesMax) return {};
@@ -85,7 +91,7 @@ NeededCounter& NeededCounters::entry(std::string_view path) {
 }
 
 asio::awaitable<void> CounterAdvancer::advance(NeededCounters::ByPath needed, std::string effect) {
-    std::erase_if(needed, [](const auto& one) { return one.second.value() == one.second.children; });
+    std::erase_if(needed, [](const auto& one) { return !one.second.is_behind(); });
     // After a move, only these messages have the source's counters.
     effect += "; sequence counters may be behind";
     for (const auto& [path, counter] : needed | std::views::take(kExamplesMax))

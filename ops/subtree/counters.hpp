@@ -26,6 +26,7 @@ struct NeededCounter {
     bool of_container = false;
 
     [[nodiscard]] std::int64_t value() const { return std::max({of_source.value_or(0), above_names, children}); }
+    [[nodiscard]] bool is_behind() const { return value() != children; }
     /// The part of value() that is no guess: ids and Unix times end with ten digits too.
     [[nodiscard]] std::int64_t required() const {
         constexpr std::int64_t kTenDigits = 1'000'000'000;
@@ -43,6 +44,8 @@ public:
     /// `node` has its new, absolute path. Parents come first.
     void add(const ExportedNode& node);
     [[nodiscard]] std::int64_t of(std::string_view path) const;
+    /// Those that the creation of the children does not reach.
+    [[nodiscard]] ByPath behind() const;
 
     /// For bounded memory: nothing while there are few. Otherwise takes all but those of the last node and its
     /// ancestors. If a node that was taken gets more children, its counter ends higher than necessary.

@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "wire/disposable.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -30,7 +31,7 @@ public:
             const auto part = Transaction::cut(done, nodes_.size(), bounds, std::bind_front(&Importer::add, this));
             const auto outcome = co_await part.commit(tree_.client);
             if (outcome.error == Errc::kNodeExists && !plans_[outcome.step].exists) {  // a race, or a repeated line
-                plan_existing(outcome.step, {});
+                plan_existing(outcome.step, {.path = outcome.path});
                 co_await plan(outcome.step + 1, part.end());
                 continue;
             }
@@ -40,10 +41,10 @@ public:
             }
             if (outcome.error) throw outcome.failure(written_.nodes, part.size(), effect());
             for (; done < part.end(); ++done)
-                ++(plans_[done].exists && !overwrites() ? written_.skipped : written_.nodes);
+                ++(plans_[done].exists && !plans_[done].overwrites ? written_.skipped : written_.nodes);
         }
-        for (std::size_t i = 0; i < nodes_.size() && overwrites(); ++i) {  // a transaction cannot set an ACL
-            if (!plans_[i].acl_differs) continue;
+        for (std::size_t i = 0; i < nodes_.size(); ++i) {  // a transaction cannot set an ACL
+            if (!plans_[i].overwrites || !plans_[i].acl_differs) continue;
             const auto& node = nodes_[i];
             if (node.lacks_acl) {
                 ++written_.acls_kept;
@@ -57,6 +58,7 @@ public:
 private:
     struct Plan {
         bool exists = false;
+        bool overwrites = false;
         bool acl_differs = false;
     };
 
@@ -78,7 +80,7 @@ private:
             const auto found = co_await look_up(tree_.client, std::move(paths));
             for (std::size_t i = 0; i < asked.size(); ++i) {
                 if (exists(found[i], written_.nodes == 0 ? "" : effect())) {
-                    plan_existing(asked[i], found[i].acl);
+                    plan_existing(asked[i], found[i]);
                 } else {
                     missing.insert(nodes_[asked[i]].path);
                 }
@@ -86,20 +88,21 @@ private:
         }
     }
 
-    void plan_existing(std::size_t index, const wire::AclList& acl) {
+    void plan_existing(std::size_t index, const LookedUp& found) {
         const auto& node = nodes_[index];
         if (existing_ == Existing::kFail && node.path != znode::kRootPath)
             throw Failure{Errc::kNodeExists, node.path, "", written_.nodes == 0 ? "" : effect()};
         // Without its digests, the exported ACL would lock the owner out.
-        plans_[index] = {.exists = true, .acl_differs = acl != node.acl && !wire::hides_digests(node.acl)};
+        plans_[index] = {.exists = true,
+                         .overwrites = overwrites(existing_, found.stat),
+                         .acl_differs = found.acl != node.acl && !wire::hides_digests(node.acl)};
     }
 
     void add(std::size_t step, Transaction& part) const {
         if (!plans_[step].exists) return add_create(part, nodes_[step]);
-        if (overwrites() && !nodes_[step].lacks_data) part.set(nodes_[step].path, nodes_[step].data);
+        if (plans_[step].overwrites && !nodes_[step].lacks_data) part.set(nodes_[step].path, nodes_[step].data);
     }
 
-    [[nodiscard]] bool overwrites() const { return existing_ == Existing::kOverwrite; }
     [[nodiscard]] std::string effect() const { return fmt::format("{} nodes were imported", written_.nodes); }
 
     Tree& tree_;
@@ -110,6 +113,10 @@ private:
 };
 
 }  // namespace
+
+bool overwrites(Existing existing, const wire::Stat& found) {
+    return existing == Existing::kOverwrite || wire::is_disposable(found);
+}
 
 asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, Existing existing, Written& written) {
     written.ephemerals += std::erase_if(nodes, [](const auto& node) { return node.kind == znode::Kind::kEphemeral; });

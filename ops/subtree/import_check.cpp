@@ -86,6 +86,7 @@ asio::awaitable<void> ImportCheck::add(Tree& tree, const std::vector<ExportedNod
 asio::awaitable<void> ImportCheck::finish(Tree& tree) {
     note_counters(counters_.take_all());
     if (gaps_ > options_.counters.budget) throw over_budget(widest_gap_.second, gaps_, options_.counters);
+    if (new_bytes_ > tree.bounds.request_bytes) co_await require_memory(tree, root_, new_bytes_);
     co_await run_trials(tree);
     co_await try_largest(tree);
 }
@@ -105,6 +106,7 @@ void ImportCheck::note_new(const ExportedNode& node) {
     if (tried_.emplace(Action::kCreate, above, above ? 0 : hash_of_path(parent), own, node.kind).second)
         trials_.push_back({Action::kCreate, {node.path, "", node.acl, node.kind, node.ttl_ms}, above != nullptr});
     if (const auto place = places_.find(hash); place != places_.end()) place->second.acl_if_new = own;
+    new_bytes_ += least_bytes_of(node.path, node.bytes().size());
     note_size(node, wire::encoded(node.acl).size() + (node.kind == znode::Kind::kTtl ? sizeof node.ttl_ms : 0));
 }
 
@@ -114,7 +116,7 @@ asio::awaitable<void> ImportCheck::note_existing(Tree& tree, const ExportedNode&
     const auto hash = hash_of_path(node.path);
     if (const auto place = places_.find(hash); place != places_.end())
         place->second.creations = creations_of(found.stat);
-    if (options_.existing != Existing::kOverwrite) co_return;
+    if (!overwrites(options_.existing, found.stat)) co_return;
     if (!node.lacks_data) {
         const bool acl_is_known = !found.error && !wire::hides_digests(found.acl);
         if (tried_.emplace(Action::kSet, nullptr, acl_is_known ? 0 : hash, interned(found.acl), node.kind).second)

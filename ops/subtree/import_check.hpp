@@ -5,8 +5,8 @@
 //           trials: transactions whose last operation must fail. One trial stands for all nodes with the same ACL and kind
 //           below the same kind of parent.
 // Bounds    8 bytes for each node, some more for each parent, and each ACL once.
-// Errors    Failure, without an effect. Not found: what only the sum of the nodes exceeds, as a quota or the server's
-//           memory, and what other clients change afterwards.
+// Errors    Failure, without an effect. Not found: a quota that only the sum of the nodes exceeds, and what other
+//           clients change afterwards.
 #pragma once
 
 #include "ops/subtree/counters.hpp"
@@ -73,6 +73,7 @@ private:
     std::set<TrialClass> tried_;
     std::vector<Trial> trials_;  // not sent yet
     NeededCounters counters_;
+    std::uint64_t new_bytes_ = 0;
     std::int64_t gaps_ = 0;
     std::pair<std::int64_t, std::string> widest_gap_;
     std::pair<std::size_t, std::string> largest_;  // the bytes of an operation, and its path

@@ -58,7 +58,12 @@ asio::awaitable<void> MoveRecord::read(client::Client& client) {
     std::string czxid;
     std::string unchanged;
     std::string stopped;
-    std::istringstream(node.data.substr(kRecordPrefix.size())) >> czxid >> unchanged >> stopped;
+    std::istringstream lines(node.data.substr(kRecordPrefix.size()));
+    std::string rest;
+    std::getline(lines >> czxid >> unchanged >> stopped, rest);
+    for (NeededCounter counter;
+         std::getline(lines >> counter.of_source.emplace() >> counter.above_names >> counter.of_container, rest);)
+        counters_[to_ + rest.substr(std::min<std::size_t>(rest.size(), 1))] = counter;
     begin(Zxid{parse_hex(czxid).value_or(0)}, Zxid{parse_hex(unchanged).value_or(0)});
     stopped_ = Zxid{parse_hex(stopped).value_or(0)};
     const bool deleting = node.data == text(Phase::kDeleting);
@@ -82,14 +87,18 @@ void MoveRecord::begin(Zxid source_czxid, Zxid unchanged) {
 }
 
 std::string MoveRecord::text(Phase phase) const {
-    return fmt::format("{}{} {} {} {}{}", kRecordPrefix, hex(source_czxid_), hex(unchanged_), hex(stopped_), from_,
-                       phase == Phase::kDeleting ? " (deleting)" : "");
+    auto text = fmt::format("{}{} {} {} {}{}", kRecordPrefix, hex(source_czxid_), hex(unchanged_), hex(stopped_), from_,
+                            phase == Phase::kDeleting ? " (deleting)" : "");
+    for (const auto& [path, counter] : counters_)
+        text += fmt::format("\n{} {} {:d} {}", counter.required(), counter.value(), counter.of_container,
+                            path.substr(to_.size()));
+    return text;
 }
 
 void MoveRecord::add_creation(Transaction& part) const {
     const client::AclList acl{{wire::kRead | wire::kWrite, {"world", "anyone"}}};  // another user may finish the move
     if (found_) part.remove(path_, {.version = found_->version});
-    part.create(path_, text(Phase::kCopying), {.acl = &acl});
+    part.create(path_, text(has_counters() ? Phase::kDeleting : Phase::kCopying), {.acl = &acl});
 }
 
 void MoveRecord::add_progress(Transaction& part, Phase phase) const { part.set(path_, text(phase)); }

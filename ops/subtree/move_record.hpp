@@ -5,13 +5,17 @@
 // Format    "zabd move CZXID UNCHANGED STOPPED SOURCE", and " (deleting)" after the copying. CZXID is the source's. A
 //           copy has every write to its original up to the zxid UNCHANGED. The first run ended at the zxid STOPPED; 0
 //           stands for the record's mzxid.
+//           An atomic move needs a record only while its sequence counters advance. Each has a further line:
+//           "SOURCE_COUNTER COUNTER IS_CONTAINER PATH", with the path below the target.
 // Invariant The record and the target have one czxid. Each transaction of the move that copies or deletes also writes the
 //           record, so a node of the target that is newer than STOPPED is no copy of the first run.
 // Errors    Failure.
 #pragma once
 
+#include "ops/subtree/counters.hpp"
 #include "ops/subtree/tree.hpp"
 
+#include <utility>
 #include <vector>
 
 namespace zabd::ops::subtree {
@@ -27,6 +31,11 @@ public:
     /// Whether an interrupted move has left only its record.
     [[nodiscard]] bool source_is_gone() const { return source_is_gone_; }
     [[nodiscard]] bool is_of(const wire::Stat& source, const LookedUp& target) const;
+
+    /// The counters of the target that an atomic move has yet to advance.
+    [[nodiscard]] const NeededCounters::ByPath& counters() const { return counters_; }
+    [[nodiscard]] bool has_counters() const { return !counters_.empty(); }
+    void note_counters(NeededCounters::ByPath counters) { counters_ = std::move(counters); }
 
     /// For a new move.
     void begin(Zxid source_czxid, Zxid unchanged);
@@ -48,6 +57,7 @@ private:
     Zxid source_czxid_;
     Zxid unchanged_;
     Zxid stopped_;
+    NeededCounters::ByPath counters_;
     std::optional<wire::Stat> found_;  // of a record, whatever its source is
     bool has_this_source_ = false;
     bool source_is_gone_ = false;

@@ -31,7 +31,7 @@ Failure concurrent_change(const std::string& path, std::string effect = {}) {
 
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
 /// 1. A large subtree is read again for that. A node that is newer than all of the survey may differ from its copy.
-/// 2. From that read on, its version shows a write, and NotEmpty shows a new child.
+/// 2. From that read on, its version and its aversion show a write, and NotEmpty shows a new child.
 /// 3. If it was deleted and created again, it may have the same version. Its parent's count of creations shows that.
 /// 4. The root's parent may be busy, or closed to the caller. A pin guards the root instead, because nobody can replace
 ///    the root without deleting the pin. After a lost connection it stays until the session ends, so the caller chooses.
@@ -50,9 +50,11 @@ public:
         co_await catch_up(tree_.client, wanted_.from);
         if (wanted_.moves) co_await record_.read(tree_.client);
         if (record_.source_is_gone()) {
+            co_await advance_counters(record_.counters());
             co_await record_.remove(tree_.client);
             co_return written_;
         }
+        record_.note_counters({});
         co_await survey();
         std::exception_ptr thrown;
         try {
@@ -94,7 +96,7 @@ private:
         if (!exists(place)) throw Failure{place.error, place.path};
         const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
         co_await batches_.survey(note);
-        if (!batches_.whole() && !resumes_) supervision_.admit(bytes_);
+        if (!batches_.whole() && !resumes_) co_await require_memory(tree_, wanted_.to, bytes_);
         if (gaps_ > wanted_.counters.budget && !wanted_.counters.may_stay_behind && !resumes_)
             throw over_budget(widest_gap_.second, gaps_, wanted_.counters);
         if (!wanted_.moves) co_return;
@@ -128,14 +130,12 @@ private:
         if (wanted_.czxid && wanted_.czxid != root_.stat.czxid) throw concurrent_change(wanted_.from);
         newest_ = std::max(newest_, node.stat.mzxid);
         if (!is_copied(node)) return;
-        constexpr std::size_t kNodeBytes = 100;
         ++total_;
         const bool advances = node.owner != znode::kContainerOwner || node.stat.num_children != 0;
         const auto gap = advances ? creations_of(node.stat) - node.stat.num_children : 0;
         gaps_ += gap;
         if (gap > widest_gap_.first) widest_gap_ = {gap, node.path};
-        bytes_ +=
-            kNodeBytes + node.path.size() - node.path.rfind('/') + static_cast<std::size_t>(node.stat.data_length);
+        bytes_ += least_bytes_of(node.path, static_cast<std::size_t>(node.stat.data_length));
     }
 
     /// Throws if the node must be copied, and cannot.
@@ -187,25 +187,26 @@ private:
             while (co_await read_copies()) continue;
             if (wanted_.moves) co_await read_originals();
         }
-        recorded_ = wanted_.moves && (resumes_ || !batches_.whole() || cut(0, steps()).end() != steps());
-        if (recorded_ && !wanted_.in_parts)
+        if (wanted_.moves && !resumes_) {
+            // A whole subtree is copied as the survey has read it, so a copy may lack a write that is older than newest_.
+            record_.begin(root_.stat.czxid, batches_.whole() ? Zxid{} : newest_);
+            record_.note_counters(counters_.behind());
+        }
+        in_parts_ = wanted_.moves && (resumes_ || !batches_.whole() || cut(0, steps()).end() != steps());
+        if (in_parts_) record_.note_counters({});
+        if (in_parts_ && !wanted_.in_parts)
             throw Failure{Errc::kRequestTooLarge, wanted_.from, "this is too much for one transaction"};
         for (const auto& path : former_pins_) {  // this also stops that run, if it is still alive
             const auto [error] = co_await tree_.client.remove(path, kAsValue);
             if (error && error != Errc::kNoNode) throw Failure{error, path};
         }
         if (!pin_.empty()) co_await pin();
-        if (recorded_ && !resumes_) {
-            // A whole subtree is copied as the survey has read it, so a copy may lack a write that is older than newest_.
-            record_.begin(root_.stat.czxid, batches_.whole() ? Zxid{} : newest_);
-            count_sibling_of_target();
-        }
-        auto originals = recorded_ ? std::exchange(originals_, {}) : std::vector<Visit>();
+        if (has_record() && !resumes_) count_sibling_of_target();
+        auto originals = in_parts_ ? std::exchange(originals_, {}) : std::vector<Visit>();
         co_await copy();
-        if (!recorded_) co_return;
         originals_ = std::move(originals);
-        co_await delete_originals();
-        co_await record_.remove(tree_.client);
+        if (in_parts_) co_await delete_originals();
+        if (has_record()) co_await record_.remove(tree_.client);
     }
 
     /// An atomic move also deletes here.
@@ -217,7 +218,11 @@ private:
             co_await write_copies();
             co_await advancer_.advance(counters_.take_if_many(), effect());
         }
-        co_await advancer_.advance(counters_.take_all(), effect());
+        co_await advance_counters(counters_.take_all());
+    }
+
+    asio::awaitable<void> advance_counters(NeededCounters::ByPath needed) {
+        co_await advancer_.advance(std::move(needed), effect());
         written_.counters_warning = advancer_.finish(effect());
     }
 
@@ -277,7 +282,7 @@ private:
         const auto count = copies_.size();
         for (std::size_t done = 0; done < steps();) {
             const auto part = cut(done, steps());
-            const bool atomic = !recorded_ && batches_.whole() && done == 0 && part.end() == steps();
+            const bool atomic = !in_parts_ && batches_.whole() && done == 0 && part.end() == steps();
             const auto outcome = co_await part.commit_across_loss(tree_.client);
             if (outcome.error == Errc::kConnectionLoss && !atomic) {
                 const bool retry = co_await part.shrink_after_loss(tree_.client, done, bounds_);
@@ -298,7 +303,7 @@ private:
         return Transaction::cut(begin, end, bounds_, [&](std::size_t step, Transaction& part) {
             const bool copies = step < copies_.size();
             if (copies) add_create(part, copies_[step]);
-            if (recorded_ && step == begin) {
+            if (has_record() && step == begin) {
                 if (copies && copies_[step].path == wanted_.to) {
                     record_.add_creation(part);
                 } else {
@@ -313,7 +318,7 @@ private:
             const auto& node = originals_[step - copies_.size()];
             if (written_.nodes != 0) part.check(target_of(node.path));
             if (node.depth == 0 && !pin_.empty()) part.remove(pin_);
-            part.remove(node.path, {node.stat.version, node.stat.czxid});
+            part.remove(node.path, {node.stat.version, node.stat.czxid, node.stat.aversion});
             // All ancestors, because a parent that was replaced may have the same count again.
             for (auto up = parent_of(node.path); counts_.contains(up) && !part.parents_checked().contains(up);
                  up = parent_of(up))
@@ -329,14 +334,16 @@ private:
     }
 
     [[nodiscard]] std::string effect() const {
+        if (record_.source_is_gone()) return "all nodes were moved. Repeat the move to finish it";
         auto text = fmt::format("{} of {} nodes were copied to {}", written_.nodes, std::max(total_, written_.nodes),
                                 wanted_.to);
         if (wanted_.moves)
             text += deleted_ == 0 ? ", and nothing was deleted" : fmt::format(", and {} were deleted", deleted_);
-        if (recorded_) text += ". Repeat the move to finish it";
+        if (has_record()) text += ". Repeat the move to finish it";
         return text;
     }
 
+    [[nodiscard]] bool has_record() const { return in_parts_ || record_.has_counters(); }
     [[nodiscard]] std::size_t steps() const { return copies_.size() + originals_.size(); }
     [[nodiscard]] std::string target_of(const std::string& path) const {
         return wanted_.to + path.substr(wanted_.from.size());
@@ -352,12 +359,12 @@ private:
     CounterAdvancer advancer_;
     MoveRecord record_;
     bool resumes_ = false;   // the target is that of an interrupted move
-    bool recorded_ = false;  // this move takes several transactions
+    bool in_parts_ = false;  // this move takes several transactions
 
     Visit root_;  // these are as the survey has found them
     Zxid newest_;
     std::size_t total_ = 0;
-    std::size_t bytes_ = 0;
+    std::uint64_t bytes_ = 0;
     std::int64_t gaps_ = 0;  // by which the counters of the copies must advance
     std::pair<std::int64_t, std::string> widest_gap_;
     std::set<std::string> former_pins_;

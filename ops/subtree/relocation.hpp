@@ -1,5 +1,5 @@
 // Copies or moves a subtree of any size, as tree.hpp describes. All of it is read and checked before the first write.
-// A move in parts that has stopped is finished by repeating it (move_record.hpp).
+// A move that has stopped is finished by repeating it (move_record.hpp).
 #pragma once
 
 #include "ops/subtree/counters.hpp"

@@ -6,6 +6,20 @@
 
 namespace zabd::ops::subtree {
 
+std::uint64_t least_bytes_of(std::string_view path, std::size_t data_bytes) {
+    constexpr std::size_t kNodeBytes = 100;
+    return kNodeBytes + path.size() - path.rfind('/') + data_bytes;
+}
+
+boost::asio::awaitable<void> require_memory(const Tree& tree, const std::string& root, std::uint64_t bytes) {
+    const auto free_bytes = co_await tree.free_bytes();
+    if (bytes <= free_bytes.value_or(bytes)) co_return;
+    throw Failure{client::Errc::kQuotaExceeded, root,
+                  fmt::format("the nodes need at least {} KiB, but the server's memory for the tree has only {} KiB "
+                              "left: delete nodes, or give the members more memory",
+                              bytes >> 10, *free_bytes >> 10)};
+}
+
 FoundNode found_node(Visit visit) {
     const auto kind = visit.stat.ephemeral_owner != 0 ? znode::Kind::kEphemeral : znode::kind_of(visit.owner);
     return {{std::move(visit.path), std::move(visit.data), std::move(visit.acl), kind, znode::ttl_of(visit.owner)},

@@ -11,6 +11,7 @@
 #include "recipes/subtree/walk.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -22,7 +23,14 @@ using recipes::subtree::catch_up, recipes::subtree::look_up, recipes::subtree::L
 struct Tree {
     client::Client& client;
     Bounds bounds;
+    /// Asks how much the server's tree may still grow. nullopt: it does not tell, as ZooKeeper.
+    std::function<boost::asio::awaitable<std::optional<std::uint64_t>>()> free_bytes;
 };
+
+/// About the least memory that a new node takes in the server.
+[[nodiscard]] std::uint64_t least_bytes_of(std::string_view path, std::size_t data_bytes);
+/// Throws kQuotaExceeded if new nodes of this size cannot fit. For work of several transactions, before the first.
+boost::asio::awaitable<void> require_memory(const Tree& tree, const std::string& root, std::uint64_t bytes);
 
 struct FoundNode : ExportedNode {  // with an absolute path
     wire::Stat stat{};

@@ -1,11 +1,27 @@
 #include "ops/zabctl/subtree_writes.hpp"
 
 #include "client/completion.hpp"
+#include "ops/probe.hpp"
 #include "ops/zabctl/command.hpp"
 
 #include <fmt/format.h>
 
 namespace zabd::zabctl {
+namespace {
+
+boost::asio::awaitable<std::optional<std::uint64_t>> tree_bytes_free(const Context& context, client::Client& client) {
+    const auto hosts = parse_server(context.settings.server).hosts;
+    const auto connected = std::ranges::find(hosts, client.server(), client::text_of);
+    const auto probe = co_await ops::probe_health(connected == hosts.end() ? hosts.front() : *connected,
+                                                  context.settings.timeout, context.client_options().tls);
+    co_return probe.answer ? probe.answer->tree_bytes_free : std::nullopt;
+}
+
+}  // namespace
+
+ops::subtree::Tree tree_of(const Context& context, client::Client& client, std::size_t batch) {
+    return {client, bounds_of(context, batch), [&context, &client] { return tree_bytes_free(context, client); }};
+}
 
 ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch) {
     return {.steps = batch, .chroot_bytes = context.chroot().size()};

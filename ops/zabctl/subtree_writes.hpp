@@ -13,6 +13,7 @@ namespace zabd::zabctl {
 
 /// `batch`: the most nodes in one transaction.
 [[nodiscard]] ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch = SIZE_MAX);
+[[nodiscard]] ops::subtree::Tree tree_of(const Context& context, client::Client& client, std::size_t batch = SIZE_MAX);
 
 void counter_options(CLI::App& app, ops::subtree::CounterOptions& options);
 

@@ -25,8 +25,6 @@ struct Supervision {
     std::function<void(std::size_t nodes, std::string_view verb)> progress = [](auto...) {};
     /// Gets the memory of a batch as it grows, before anything is written. It may throw.
     std::function<void(std::size_t bytes)> reserve = [](auto) {};
-    /// Gets about the least memory that a copy in parts adds to the tree, before anything is written. It may throw.
-    std::function<void(std::size_t bytes)> admit = [](auto) {};
     std::size_t window_bytes = WalkOptions().window_bytes;
 };
 

@@ -179,6 +179,7 @@ std::string hlth_text(const core::Status& status, const ServerStats& stats, cons
     auto text = serving(status) ? srvr_text(status, stats, self) : not_serving_text();
     for (const auto line : std::views::split(configuration, '\n'))
         text.append("Config: ").append(line.begin(), line.end()).append("\n");
+    if (const auto bytes = status.free_state_bytes()) text += fmt::format("Tree bytes free: {}\n", *bytes);
     return text + wire::health_lines(health);
 }
 

@@ -324,6 +324,31 @@ def test_a_move_in_parts_keeps_an_acl_that_is_set_during_the_copying(server, zk,
     assert zk.get_acls(node.replace("/a/", "/b/"))[0] == READ_ONLY
 
 
+@pytest.mark.parametrize("names", (PAGES[:3], PAGES), ids=("atomic", "in parts"))
+def test_a_move_keeps_an_acl_that_is_set_just_before_the_delete(server, zk, base, names):
+    node = plant(zk, f"{base}/a", names)[1]
+
+    def protect(op, frame, send):
+        if op == Op.MULTI and node.encode() in frame:
+            zk.set_acls(node, READ_ONLY)
+        send()
+    with relay([server.port], protect) as far:
+        assert "changed" in ask(far, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=BAD_VERSION)
+    ask(server.address, "mv", f"{base}/a", f"{base}/b", "--in-parts")
+    assert zk.get_acls(node.replace("/a/", "/b/"))[0] == READ_ONLY
+
+
+def test_an_atomic_move_that_is_killed_before_its_counters_is_finished_by_repeating_it(server, zk, base):
+    for queue in (f"{base}/a", f"{base}/a/sp ace"):
+        for path in plant(zk, queue, ["x", "y", "z"])[1:]:
+            zk.delete(path)
+    assert kill_a_move(server, base, 2)
+    assert not zk.exists(f"{base}/a")
+    ask(server.address, "mv", f"{base}/a", f"{base}/b")
+    assert zk.get_children(base) == ["b"]
+    assert [zk.create(f"{base}/{queue}/", sequence=True)[-2:] for queue in ("b", "b/sp ace")] == ["04", "03"]
+
+
 def test_acls_are_set_in_a_queue_that_is_consumed(server, zk, base):
     plant(zk, base, ["a", "b", "c"])
     with relay([server.port], before(Op.SET_ACL, 1, lambda: [zk.delete(f"{base}/b")])) as far:

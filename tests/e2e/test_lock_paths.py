@@ -43,6 +43,16 @@ def test_a_path_stays_if_its_holder_has_written_it(server):
     assert server.http("GET", "/api/v1/raw/report").text == "paid"
 
 
+@pytest.mark.parametrize("existing", ("skip", "overwrite"))
+def test_an_import_writes_a_path_that_only_a_lock_has_created(server, tmp_path, existing):
+    (tmp_path / "export").write_text('{"path":"","data":"paid"}')
+    zabctl = [os.environ["ZABCTL_BINARY"], "--server", server.address]
+    harness.run(*zabctl, "lock", "/report", "--", *zabctl, "import", "/report", "-f", tmp_path / "export", "--existing",
+                existing)
+    await_a_cleanup(server)
+    assert server.http("GET", "/api/v1/raw/report").text == "paid"
+
+
 def test_over_http_only_unwritten_ancestors_go_also_after_a_crash(server):
     owner = Owner(server)
     for name, (op, body) in WRITES.items():

@@ -15,6 +15,7 @@ import pytest
 import harness
 import wire
 from admin import OPERATOR, READER, WithAdmin, admin_config, admin_server
+from backups import run
 from bulk import figure
 from ensemble import Ensemble
 from waiting import SECONDS, eventually
@@ -155,6 +156,18 @@ def test_http_refuses_before_it_buffers_or_builds(tmp_path: pathlib.Path) -> Non
             assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
         assert server.http("POST", "/api/v1/copy/a", body={"to": "/b"}).error == "TooLarge"
         assert server.http("GET", "/api/v1/tree/a?recursive=true&data=true").lines()[-1] == {"end": True, "nodes": 16}
+
+
+def test_an_import_or_copy_that_cannot_fit_writes_nothing(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, {"zabd.memoryMaxMiB": 96}) as server:
+        for number in range(15):
+            assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
+        zabctl = (os.environ["ZABCTL_BINARY"], "--server", server.address)
+        run(*zabctl, "export", "/a", "-o", tmp_path / "export")
+        for words in (["import", "/b", "-f", tmp_path / "export"], ["cp", "/a", "/b"], ["mv", "/a", "/b", "--in-parts"]):
+            assert "KiB left" in run(*zabctl, *words, code=1).stderr
+            assert server.http("GET", "/api/v1/tree/b").status == 404
+        run(*zabctl, "import", "/a", "-f", tmp_path / "export", "--existing", "skip")
 
 
 def test_http_may_use_the_memory_that_the_tree_leaves_free(tmp_path: pathlib.Path) -> None:

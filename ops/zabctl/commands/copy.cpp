@@ -26,7 +26,7 @@ protected:
         check_paths(context);
         auto* client = co_await context.client();
         wanted_.pin = ops::subtree::kPinPrefix + hex(client->session_id());
-        ops::subtree::Tree tree{*client, bounds_of(context)};
+        auto tree = tree_of(context, *client);
         Progress progress(context.output, "");
         auto relocation = ops::subtree::relocate(tree, wanted_, shown_in(progress));
         const auto written = co_await reported_as(verb(), std::move(relocation));

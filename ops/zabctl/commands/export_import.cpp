@@ -160,7 +160,7 @@ class Import : public Command {
         ops::subtree::ImportCheck check(path_, options_);
         auto in = checked_export(check, context.output);
         auto* client = co_await context.client();
-        ops::subtree::Tree tree{*client, bounds_of(context, batch_)};
+        auto tree = tree_of(context, *client, batch_);
         co_await reported_as("imported", ask_server(check, in, tree, context.output));
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));

@@ -57,6 +57,7 @@ http::Response stopped_reply(const ops::subtree::Failure& stopped) {
     const auto message = fmt::format("{}; {}", stopped.why, effect);
     if (stopped.error == client::Errc::kRequestTooLarge)
         return error_reply(413, "TooLarge", message + ". Set in_parts");
+    if (stopped.error == client::Errc::kQuotaExceeded) return error_reply(413, "TooLarge", message);
     if (stopped.error == client::Errc::kNoAuth) return error_reply(403, "NoAuth", message);
     if (stopped.error == client::Errc::kBadArguments) return error_reply(409, "CountersBehind", message);
     if (stopped.error == client::Errc::kNodeExists) return error_reply(409, "NodeExists", message);
@@ -68,6 +69,14 @@ std::string transferable(std::string path) {
     if (!znode::valid_path(path)) throw BadRequest{path + ": not a valid path"};
     if (znode::is_at_or_below(path, znode::kSystemPath)) throw BadRequest{path + " is reserved for the servers"};
     return path;
+}
+
+ops::subtree::Tree tree_for(client::Client& writer, Services& services) {
+    const auto free_bytes = [&services] {
+        return ask(services.queries,
+                   [](server::QueryContext& context) { return context.core().inspect().status().free_state_bytes(); });
+    };
+    return {writer, transaction_bounds(services), free_bytes};
 }
 
 recipes::subtree::Supervision within_memory_of(const Call& call) {
@@ -101,16 +110,9 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     if (znode::is_at_or_below(wanted.to, wanted.from))
         throw BadRequest{fmt::format("the target {} is inside the source {}", wanted.to, wanted.from)};
     const auto writer = co_await services.sessions.shared_only(call);
-    ops::subtree::Tree tree{*writer, transaction_bounds(services)};
+    auto tree = tree_for(*writer, services);
     co_await call.request.memory->reserve(kPageWorkBytes);
-    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
-    const auto status = co_await ask(services.queries, std::move(query));
-    auto supervision = within_memory_of(call);
-    supervision.admit = [&status](std::size_t bytes) {
-        if (status.state_bytes_max != 0 && status.state_bytes + bytes > status.state_bytes_max)
-            refuse_transfer(413, "TooLarge", "a copy does not fit into the memory for the tree");
-    };
-    auto relocation = ops::subtree::relocate(tree, wanted, std::move(supervision));
+    auto relocation = ops::subtree::relocate(tree, wanted, within_memory_of(call));
     const auto written = co_await std::move(relocation);
     co_return written_reply(wanted.to, written);
 }
@@ -153,7 +155,7 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     ops::subtree::ExportReader reader(options.incomplete);
     auto nodes = co_await parse_import(reader, call.request.body, root, *call.request.memory);
     const auto writer = co_await services.sessions.shared_only(call);
-    ops::subtree::Tree tree{*writer, transaction_bounds(services)};
+    auto tree = tree_for(*writer, services);
     ops::subtree::ImportCheck check(root, options);
     for (const auto& node : nodes) check.announce(node);
     co_await check.add(tree, nodes);
