@@ -28,6 +28,7 @@ foreach(package CLI11 fmt nlohmann_json prometheus-cpp Snappy spdlog Threads ZLI
     find_package(${package} REQUIRED)
 endforeach()
 zabd_import_library(deflate::deflate deflate libdeflate.h)      # of it only the CRC-32, eight times as fast as zlib's
+zabd_import_library(isal::isal isal isa-l/crc.h)                # of it only the CRC-32C
 zabd_import_library(LMDB::lmdb lmdb lmdb.h)
 zabd_import_library(uring::uring uring liburing.h)
 find_package(re2 CONFIG QUIET)                                  # from 2023 on it needs Abseil, which its CMake files name

@@ -7,6 +7,20 @@
 
 using namespace zabd::storage;
 
+namespace {
+
+/// The definition.
+std::uint32_t crc32c_by_bits(std::string_view content) {
+    std::uint32_t crc = ~0U;
+    for (const char byte : content) {
+        crc ^= static_cast<unsigned char>(byte);
+        for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82f63b78U : 0U);
+    }
+    return ~crc;
+}
+
+}  // namespace
+
 TEST_CASE("crc32c gives the values of the standard", "[storage][crc32c]") {
     struct Case {
         std::string content;
@@ -20,10 +34,10 @@ TEST_CASE("crc32c gives the values of the standard", "[storage][crc32c]") {
         {std::string(32, '\xff'), 0x62a8ab43},
     }));
     CHECK(crc32c(c.content) == c.crc);
-    CHECK(crc32c_by_tables(c.content) == c.crc);
+    CHECK(crc32c_by_bits(c.content) == c.crc);
 }
 
-TEST_CASE("crc32c is the same by tables, by the processor, whole and in parts", "[storage][crc32c]") {
+TEST_CASE("crc32c is the same bit by bit, whole and in parts", "[storage][crc32c]") {
     std::mt19937 random(1);
     std::string content(1300, '\0');
     for (auto& byte : content) byte = static_cast<char>(random());
@@ -31,7 +45,7 @@ TEST_CASE("crc32c is the same by tables, by the processor, whole and in parts", 
     for (std::size_t size = 0; size <= all.size(); ++size) {
         const auto part = all.substr(all.size() - size);  // at every alignment
         const auto middle = random() % (size + 1);
-        REQUIRE(crc32c(part) == crc32c_by_tables(part));
+        REQUIRE(crc32c(part) == crc32c_by_bits(part));
         REQUIRE(crc32c(part.substr(middle), crc32c(part.substr(0, middle))) == crc32c(part));
     }
 }
