@@ -1,1 +1,1 @@
-zabd_folder(zabd_base LINK Threads::Threads)
+zabd_folder(zabd_base LINK Boost::headers OpenSSL::Crypto Threads::Threads)
