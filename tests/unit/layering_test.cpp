@@ -195,7 +195,8 @@ const std::set<std::string> kStandardNotForPure{
     "fstream",   "future",       "iostream",           "latch",   "mutex", "random",
     "semaphore", "shared_mutex", "stop_token",         "thread",
 };
-const std::regex kLibraryForPure{R"(libdeflate\.h|openssl/(evp|sha|crypto)\.h|boost/(container|unordered)/\w+\.hpp)"};
+const std::regex kLibraryForPure{R"(libdeflate\.h|openssl/(evp|sha|crypto)\.h|)"
+                                 R"(boost/((container|unordered)/\w+|algorithm/hex|locale/utf)\.hpp)"};
 const std::regex kWordNotForPure{
     R"(\b((system|steady|high_resolution|utc|file)_clock|gettimeofday|clock_gettime|std::time|random_device|s?rand|)"
     R"(RAND_\w+|getenv|thread_local|this_thread|j?thread|fopen|f?printf|f?puts|fwrite|std::c(out|err))\b)"};
@@ -207,6 +208,7 @@ const std::set<std::pair<std::string, std::string>> kExceptions{
     {"base/assert.cpp", "unistd.h"},          // alarm(), in case nobody reads them
     {"base/host_port.cpp", "arpa/inet.h"},    // parses addresses, and opens nothing
     {"base/huge_page.cpp", "sys/mman.h"},     // gets memory, as operator new does
+    {"znode/acl_rules.cpp", "arpa/inet.h"},   // parses addresses, and opens nothing
     {"znode/path_index.hpp", "emmintrin.h"},  // compares four numbers at once
 };
 
