@@ -1,5 +1,7 @@
 #include "base/text.hpp"
 
+#include <boost/algorithm/hex.hpp>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -19,18 +21,24 @@ std::string hex(std::uint64_t number) {
     return "0x" + std::string(digits.begin(), end);
 }
 
+std::string hex_of_bytes(std::string_view bytes) { return boost::algorithm::hex_lower(std::string(bytes)); }
+
+std::optional<std::string> from_hex(std::string_view text) {
+    if (text.size() % 2 != 0 || text.find_first_not_of("0123456789abcdefABCDEF") != text.npos) return std::nullopt;
+    return boost::algorithm::unhex(std::string(text));
+}
+
 std::string printable(std::string_view text) {
-    constexpr std::string_view kHexDigits = "0123456789abcdef";
     std::string shown;
-    for (const char one : text.substr(0, kPrintableBytesMax)) {
-        const auto byte = static_cast<unsigned char>(one);
-        if (byte >= 0x20 && byte < 0x7f) {
-            shown.push_back(one);
-        } else {
-            shown.append("\\x").append({kHexDigits[byte >> 4], kHexDigits[byte & 15]});
-        }
-    }
+    for (const char one : text.substr(0, kPrintableBytesMax))
+        shown += one >= 0x20 && one < 0x7f ? std::string{one} : "\\x" + hex_of_bytes({&one, 1});
     return text.size() > kPrintableBytesMax ? shown + "..." : shown;
+}
+
+std::string_view take_until(std::string_view separators, std::string_view& text) {
+    const auto part = text.substr(0, separators.size() == 1 ? text.find(separators) : text.find_first_of(separators));
+    text.remove_prefix(std::min(part.size() + 1, text.size()));
+    return part;
 }
 
 std::string_view trimmed(std::string_view text, std::string_view blanks) {

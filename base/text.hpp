@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,9 +15,17 @@ namespace zabd {
 [[nodiscard]] inline std::string hex(Zxid zxid) { return hex(zxid.value); }
 [[nodiscard]] inline std::string hex(SessionId session) { return hex(static_cast<std::uint64_t>(session)); }
 
+/// Two digits for each byte, in lower case.
+[[nodiscard]] std::string hex_of_bytes(std::string_view bytes);
+/// nullopt unless the text is pairs of hexadecimal digits, in either case.
+[[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
+
 /// Text from outside for a log line or a message: everything but printable ASCII becomes \xHH, and what follows the
 /// first 200 bytes becomes "...". So nobody can forge a log line or send commands to a terminal.
 [[nodiscard]] std::string printable(std::string_view text);
+
+/// Returns what precedes the first of the `separators`, or all the text. Removes that and the separator from `text`.
+std::string_view take_until(std::string_view separators, std::string_view& text);
 
 /// Without blanks at its ends.
 [[nodiscard]] std::string_view trimmed(std::string_view text, std::string_view blanks = " \t");

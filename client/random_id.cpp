@@ -1,16 +1,15 @@
 #include "client/random_id.hpp"
 
+#include "base/text.hpp"
+
 #include <random>
 
 namespace zabd::client {
 
 std::string random_id() {
-    constexpr char kDigits[] = "0123456789abcdef";
     std::random_device random;
-    std::string id;
-    for (int word = 0; word < 4; ++word)
-        for (auto bits = random(), left = 8u; left > 0; --left, bits >>= 4) id += kDigits[bits & 15];
-    return id;
+    const std::uint32_t words[] = {random(), random(), random(), random()};
+    return hex_of_bytes({reinterpret_cast<const char*>(words), sizeof words});
 }
 
 }  // namespace zabd::client

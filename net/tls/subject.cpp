@@ -1,5 +1,6 @@
 #include "net/tls/subject.hpp"
 
+#include "base/text.hpp"
 #include "net/tls/openssl.hpp"
 
 #include <openssl/objects.h>
@@ -27,14 +28,12 @@ constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";  // U+FFFD
 // --- values ----------------------------------------------------------------------------------------------------------
 
 std::string hex_of(const ASN1_STRING* value) {
-    constexpr char kDigits[] = "0123456789abcdef";
     unsigned char* bytes = nullptr;
     ASN1_TYPE any{};
     any.type = ::ASN1_STRING_type(value);
     any.value.asn1_string = const_cast<ASN1_STRING*>(value);  // NOLINT: only read
     const int encoded = ::i2d_ASN1_TYPE(&any, &bytes);
-    std::string text = "#";
-    for (int i = 0; i < encoded; ++i) (text += kDigits[bytes[i] >> 4]) += kDigits[bytes[i] & 15];
+    auto text = "#" + hex_of_bytes(std::string(bytes, bytes + std::max(encoded, 0)));
     ::OPENSSL_free(bytes);
     return text;
 }

@@ -8,7 +8,6 @@
 #include "wire/acl_text.hpp"
 #include "znode/path.hpp"
 
-#include <boost/algorithm/hex.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
@@ -74,15 +73,11 @@ wire::Stat stat_in(const json& stat) {
 
 std::string decoded(const std::string& value, std::string_view format) {
     if (format == "text" || format == "json") return value;
-    if (format == "base64") {
-        auto bytes = from_base64(value);
-        if (!bytes) throw BadLine("the data is not base64");
-        return std::move(*bytes);
-    }
-    if (format != "hex") throw BadLine(fmt::format("unknown format of data: '{}'", printable(format)));
-    if (value.size() % 2 != 0 || value.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
-        throw BadLine("the data is not hex");
-    return boost::algorithm::unhex(value);
+    if (format != "base64" && format != "hex")
+        throw BadLine(fmt::format("unknown format of data: '{}'", printable(format)));
+    auto bytes = format == "hex" ? from_hex(value) : from_base64(value);
+    if (!bytes) throw BadLine(fmt::format("the data is not {}", format));
+    return std::move(*bytes);
 }
 
 std::int32_t permissions_in(std::string_view letters) {
@@ -303,9 +298,7 @@ Result<std::vector<ExportedNode>> read_export(std::string_view text) {
     ExportReader reader;
     std::vector<ExportedNode> nodes;
     while (!text.empty()) {
-        const auto line = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(line.size() + 1, text.size()));
-        auto node = ZABD_TRY(reader.read_line(line));
+        auto node = ZABD_TRY(reader.read_line(take_until("\n", text)));
         if (node) nodes.push_back(std::move(*node));
     }
     ZABD_TRY(reader.finish());

@@ -1,6 +1,7 @@
 #include "server/admin/node_values.hpp"
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "server/admin/json_text.hpp"
 #include "wire/acl_text.hpp"
@@ -19,7 +20,6 @@ constexpr std::array<std::pair<std::string_view, Format>, 5> kFormats{{{"auto", 
                                                                        {"json", Format::kJson},
                                                                        {"hex", Format::kHex},
                                                                        {"base64", Format::kBase64}}};
-constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 template <class Predicate>
 bool all_characters(std::string_view text, Predicate predicate) {
@@ -66,33 +66,6 @@ std::string_view cut(std::string_view text, std::size_t bytes_max) {
     return text.substr(0, bytes_max);
 }
 
-std::string hex_of(std::string_view data) {
-    std::string text;
-    text.reserve(2 * data.size());
-    for (const char byte : data) {
-        text.push_back(kHexDigits[static_cast<unsigned char>(byte) >> 4]);
-        text.push_back(kHexDigits[static_cast<unsigned char>(byte) & 15]);
-    }
-    return text;
-}
-
-std::optional<std::string> from_hex(std::string_view text) {
-    if (text.size() % 2 != 0) return std::nullopt;
-    const auto digit = [](char c) {
-        if (c >= 'A' && c <= 'F') c = static_cast<char>(c - 'A' + 'a');
-        return kHexDigits.find(c);
-    };
-    std::string data;
-    data.reserve(text.size() / 2);
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        const auto high = digit(text[i]);
-        const auto low = digit(text[i + 1]);
-        if (high == std::string_view::npos || low == std::string_view::npos) return std::nullopt;
-        data.push_back(static_cast<char>(high << 4 | low));
-    }
-    return data;
-}
-
 }  // namespace
 
 std::optional<Format> format_of(std::string_view name) {
@@ -108,7 +81,7 @@ std::string_view name_of(Format format) {
 EncodedValue encode_value(std::string_view data, Format format, std::size_t bytes_max) {
     EncodedValue result{.format = best_for(data, format), .value = {}, .size = data.size(), .truncated = false};
     switch (result.format) {
-        case Format::kHex: result.value = hex_of(data.substr(0, bytes_max)); break;
+        case Format::kHex: result.value = hex_of_bytes(data.substr(0, bytes_max)); break;
         case Format::kBase64: result.value = base64_of(data.substr(0, bytes_max)); break;
         default: result.value = cut(data, bytes_max); break;
     }
