@@ -1,1 +1,1 @@
-zabd_folder(zabd_http LEVEL WARM LINK zabd_net)
+zabd_folder(zabd_http LEVEL WARM LINK zabd_net fmt::fmt)

@@ -6,6 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
+#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -20,13 +21,6 @@ namespace asio = boost::asio;
 
 constexpr std::size_t kCopiedBytesMax = 16 << 10;  // a body up to this size leaves in one write with its framing
 constexpr std::string_view kNoException = "a handler threw an object that is not a std::exception";
-
-std::string chunk_size(std::size_t bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string size;
-    for (; bytes != 0; bytes >>= 4) size.insert(size.begin(), kDigits[bytes & 0xf]);
-    return size + "\r\n";
-}
 
 /// `why` is written into JSON without escaping.
 Response refusal_response(unsigned status, std::string_view why) {
@@ -332,7 +326,7 @@ asio::awaitable<void> Connection::send_stream(const Response& response) {
 
 asio::awaitable<void> Connection::write(std::string_view bytes) {
     if (bytes.empty()) co_return;  // a chunk of size 0 would end the body
-    auto framed = parser_.accepts_chunks() ? chunk_size(bytes.size()) : std::string{};
+    auto framed = parser_.accepts_chunks() ? fmt::format("{:x}\r\n", bytes.size()) : std::string{};
     if (bytes.size() > kCopiedBytesMax) {
         co_await send_bytes(framed);
         co_await send_bytes(bytes);

@@ -1,6 +1,7 @@
 #include "net/http/parser.hpp"
 
 #include "base/assert.hpp"
+#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -41,8 +42,7 @@ std::string origin_form(std::string target, Request& request) {
 
 bool add_parameters(std::string_view query, decltype(Request::query)& parameters) {
     while (!query.empty()) {
-        const auto item = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(query.size(), item.size() + 1));
+        const auto item = take_until("&", query);
         if (item.empty()) continue;
         const auto equals = item.find('=');
         const auto name = percent_decoded(item.substr(0, equals), true);
@@ -51,13 +51,6 @@ bool add_parameters(std::string_view query, decltype(Request::query)& parameters
         parameters.emplace(*name, *value);
     }
     return true;
-}
-
-int digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
 }
 
 }  // namespace
@@ -70,11 +63,9 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_b
             decoded.push_back(plus_is_blank && text[at] == '+' ? ' ' : text[at]);
             continue;
         }
-        if (text.size() - at < 3) return std::nullopt;
-        const int high = digit(text[at + 1]);
-        const int low = digit(text[at + 2]);
-        if (high < 0 || low < 0) return std::nullopt;
-        decoded.push_back(static_cast<char>(high * 16 + low));
+        const auto byte = parse_number<std::uint8_t>(text.substr(at + 1, 2), 16);
+        if (!byte || text.size() - at < 3) return std::nullopt;
+        decoded.push_back(static_cast<char>(*byte));
         at += 2;
     }
     return decoded;
