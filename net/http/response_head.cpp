@@ -1,27 +1,14 @@
 #include "net/http/response_head.hpp"
 
 #include <boost/beast/http/status.hpp>
+#include <fmt/chrono.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <utility>
 
 namespace zabd::admin::http {
 namespace {
-
-/// Day and month names are English in every locale.
-std::string http_date(std::time_t now) {
-    static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-    static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                              "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    std::tm utc{};
-    ::gmtime_r(&now, &utc);
-    std::array<char, 32> rest{};
-    const auto two = [](int value) { return (value < 10 ? "0" : "") + std::to_string(value); };
-    std::strftime(rest.data(), rest.size(), "%Y %H:%M:%S GMT", &utc);
-    return std::string(kDays[utc.tm_wday]) + ", " + two(utc.tm_mday) + " " + kMonths[utc.tm_mon] + " " + rest.data();
-}
 
 bool is_header_value(std::string_view value) {
     return std::ranges::none_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
@@ -35,7 +22,8 @@ bool is_header_name(std::string_view name) {
 const std::string& current_http_date() {
     thread_local std::time_t second = 0;
     thread_local std::string text;
-    if (const auto now = std::time(nullptr); std::exchange(second, now) != now) text = http_date(now);
+    if (const auto now = std::time(nullptr); std::exchange(second, now) != now)
+        text = fmt::format("{:%a, %d %b %Y %T} GMT", fmt::gmtime(now));
     return text;
 }
 

@@ -7,10 +7,10 @@
 #include "server/monitor/metric_table.hpp"
 #include "server/system/version.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ctime>
 #include <iterator>
 #include <map>
 #include <ranges>
@@ -44,14 +44,7 @@ std::string peer(const core::ConnectionStatus& connection) {
     return "/" + host_port_text(connection.address, connection.port);
 }
 
-std::string utc(std::int64_t wall_ms) {
-    const auto seconds = static_cast<std::time_t>(wall_ms / 1000);
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    char text[64];
-    const auto size = std::strftime(text, sizeof text, "%a %b %d %H:%M:%S UTC %Y", &parts);
-    return {text, size};
-}
+std::string utc(std::int64_t wall_ms) { return fmt::format("{:%a %b %d %T UTC %Y}", fmt::gmtime(wall_ms / 1000)); }
 
 /// Adds " /127.0.0.1:54084[1](queued=0,recved=5,sent=5". The caller adds the closing parenthesis.
 void add_connection(Text& text, const core::ConnectionStatus& connection, ConnectionId asker) {

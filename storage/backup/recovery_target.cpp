@@ -115,12 +115,7 @@ WallTime wall_clock() {
 }
 
 std::string time_text(std::int64_t time_ms) {
-    const std::time_t seconds = time_ms / kMs;
-    std::tm fields{};
-    ::gmtime_r(&seconds, &fields);
-    char text[32] = "";
-    std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &fields);
-    return fmt::format("{}.{:03}Z", text, time_ms % kMs);
+    return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(time_ms / kMs), time_ms % kMs);
 }
 
 std::string recovery_point_text(Zxid zxid, std::int64_t time_ms) {

@@ -3,11 +3,11 @@
 #include "base/text.hpp"
 #include "wire/jute.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <ctime>
 #include <utility>
 
 namespace zabd::admin {
@@ -150,11 +150,7 @@ private:
 
 std::string audit_time(WallTime time) {
     const auto ms = std::max<std::int64_t>(static_cast<std::int64_t>(time), 0);
-    const auto seconds = static_cast<std::time_t>(ms / 1000);
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", parts.tm_year + 1900, parts.tm_mon + 1,
-                       parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec, ms % 1000);
+    return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(ms / 1000), ms % 1000);
 }
 
 std::string dropped_line(std::uint64_t count, WallTime time) {
