@@ -1,6 +1,7 @@
 // Reports the server's state to the service manager, systemd, by the protocol of sd_notify(3), in which each message is
 // one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is sent.
 //
+// Why       libsystemd's sd_notify() would block the core thread for as long as the manager's queue is full.
 // Threads   any.
 // Time      A message that the manager does not take within a moment is lost, rather than that the server waits for it.
 #pragma once
