@@ -4,6 +4,7 @@
 #include "base/base64.hpp"
 #include "base/number.hpp"
 
+#include <arpa/inet.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
@@ -39,8 +40,8 @@ struct Address {
 };
 
 /// nullopt unless the whole text is a number from 0 to `max`, without sign or spaces.
-std::optional<int> number(std::string_view text, int base, int max) {
-    const auto value = parse_number<int>(text, base);
+std::optional<int> number(std::string_view text, int max) {
+    const auto value = parse_number<int>(text);
     return value && !text.starts_with('-') && *value <= max ? value : std::nullopt;
 }
 
@@ -48,35 +49,12 @@ std::optional<Address> parse_ipv4(std::string_view text) {
     Address address;
     for (std::size_t i = 0; i < 4; ++i) {
         const auto part = i < 3 ? text.substr(0, text.find('.')) : text;
-        const auto value = number(part, 10, 255);
+        const auto value = number(part, 255);
         if (!value || (i < 3 && part.size() == text.size())) return std::nullopt;
         address.bytes[i] = static_cast<std::uint8_t>(*value);
         if (i < 3) text.remove_prefix(part.size() + 1);
     }
     return address;
-}
-
-/// Parses groups of hexadecimal digits between colons, without "::"; the last group may be a dotted IPv4 address. False
-/// if the text is malformed or longer than 16 bytes.
-bool append_groups(std::string_view text, std::array<std::uint8_t, 16>& bytes, std::size_t& used) {
-    while (!text.empty()) {
-        const auto colon = text.find(':');
-        const auto group = text.substr(0, colon);
-        if (const auto quad = parse_ipv4(group); quad && colon == std::string_view::npos) {
-            if (used + 4 > bytes.size()) return false;
-            std::copy_n(quad->bytes.begin(), 4, bytes.begin() + static_cast<std::ptrdiff_t>(used));
-            used += 4;
-            return true;
-        }
-        const auto value = group.size() <= 4 ? number(group, 16, 0xffff) : std::nullopt;
-        if (!value || used + 2 > bytes.size()) return false;
-        bytes[used++] = static_cast<std::uint8_t>(*value >> 8);
-        bytes[used++] = static_cast<std::uint8_t>(*value & 0xff);
-        if (colon == std::string_view::npos) return true;
-        text.remove_prefix(colon + 1);
-        if (text.empty()) return false;  // ends in a colon
-    }
-    return true;
 }
 
 bool ipv4_mapped(const std::array<std::uint8_t, 16>& bytes) {
@@ -85,21 +63,13 @@ bool ipv4_mapped(const std::array<std::uint8_t, 16>& bytes) {
 }
 
 std::optional<Address> parse_ipv6(std::string_view text) {
+    // Unlike inet_pton(), we accept leading zeros in a dotted end, and stored ACLs may have them.
+    const auto head = text.substr(0, text.rfind(':') + 1);
+    const auto dotted = parse_ipv4(text.substr(head.size()));
+    const auto groups = dotted ? std::string(head) + "0:0" : std::string(text);
     Address address{.size = 16};
-    const auto gap = text.find("::");
-    const auto head = text.substr(0, gap);
-    if (gap != std::string_view::npos && head.find('.') != std::string_view::npos) return std::nullopt;
-    std::size_t head_bytes = 0;
-    if (!append_groups(head, address.bytes, head_bytes)) return std::nullopt;
-    if (gap == std::string_view::npos) {
-        if (head_bytes != address.size) return std::nullopt;
-    } else {
-        std::array<std::uint8_t, 16> tail{};
-        std::size_t tail_bytes = 0;
-        if (!append_groups(text.substr(gap + 2), tail, tail_bytes)) return std::nullopt;
-        if (head_bytes + tail_bytes > 14) return std::nullopt;  // "::" stands for at least one group
-        std::copy_n(tail.begin(), tail_bytes, address.bytes.end() - static_cast<std::ptrdiff_t>(tail_bytes));
-    }
+    if (text.contains('\0') || ::inet_pton(AF_INET6, groups.c_str(), address.bytes.data()) != 1) return std::nullopt;
+    if (dotted) std::copy_n(dotted->bytes.begin(), 4, address.bytes.begin() + 12);
     if (!ipv4_mapped(address.bytes)) return address;
     Address mapped;
     std::copy_n(address.bytes.begin() + 12, 4, mapped.bytes.begin());
@@ -120,7 +90,7 @@ std::optional<Network> parse_network(std::string_view text) {
     const auto address = parse_address(text.substr(0, slash));
     if (!address) return std::nullopt;
     if (slash == std::string_view::npos) return Network{*address, address->bits()};
-    const auto bits = number(text.substr(slash + 1), 10, address->bits());
+    const auto bits = number(text.substr(slash + 1), address->bits());
     return bits ? std::optional(Network{*address, *bits}) : std::nullopt;
 }
 

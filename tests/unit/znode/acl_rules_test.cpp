@@ -87,6 +87,7 @@ TEST_CASE("an ip entry is a network", "[znode][acl]") {
         {"1:2:3:4:5:6:7:8/128", "1:2:3:4:5:6:7:9", false},
         {"10.1.2.3", "::ffff:10.1.2.3", true},
         {"::ffff:a01:203", "10.1.2.3", true},
+        {"::ffff:010.001.002.003", "10.1.2.3", true},
         {"10.1.2.3", "unknown", false},
         {"10.1.2.3", "", false},
     }));
@@ -140,6 +141,7 @@ TEST_CASE("an id is accepted by its scheme, or the list is no ACL", "[znode][acl
         {{"ip", "1:2:3:4:5:6:7:8:9"}, false},
         {{"ip", "1:2:3:4::5:6:7:8"}, false},
         {{"ip", "1::2::3"}, false},
+        {{"ip", std::string("::1\0x", 5)}, false},
         {{"ip", ":1"}, false},
         {{"ip", "1:"}, false},
         {{"ip", ":::"}, false},
