@@ -19,11 +19,7 @@ std::optional<std::vector<std::string>> split_host_port(std::string_view text) {
         if (!text.empty() && text.front() != ':') return std::nullopt;
         text.remove_prefix(std::min<std::size_t>(text.size(), 1));
     }
-    while (!text.empty()) {
-        const auto part = text.substr(0, text.find(':'));
-        text.remove_prefix(std::min(text.size(), part.size() + 1));
-        parts.emplace_back(trimmed(part));
-    }
+    while (!text.empty()) parts.emplace_back(trimmed(take_until(":", text)));
     while (!parts.empty() && parts.back().empty()) parts.pop_back();
     return parts;
 }

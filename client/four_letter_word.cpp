@@ -1,5 +1,6 @@
 #include "client/four_letter_word.hpp"
 
+#include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "client/background.hpp"
 #include "client/security.hpp"
@@ -122,8 +123,7 @@ asio::awaitable<FourLetterWordReply> send_four_letter_word(Host host, std::strin
 std::map<std::string, std::string> fields_of(std::string_view text, std::string_view separator) {
     std::map<std::string, std::string> fields;
     while (!text.empty()) {
-        const auto line = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        const auto line = take_until("\n", text);
         const auto at = line.find(separator);
         if (at != std::string_view::npos) fields.emplace(line.substr(0, at), line.substr(at + separator.size()));
     }

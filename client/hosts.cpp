@@ -4,8 +4,6 @@
 #include "base/number.hpp"
 #include "base/text.hpp"
 
-#include <algorithm>
-
 namespace zabd::client {
 namespace {
 
@@ -89,9 +87,7 @@ Result<ConnectionString> ConnectionString::parse(std::string_view text) {
                                                   " names a server. Write the chroot once, after the last server");
     }
     for (auto rest = hosts; !rest.empty();) {
-        const auto item = rest.substr(0, rest.find(','));
-        rest.remove_prefix(std::min(item.size() + 1, rest.size()));
-        const auto text_of_host = trimmed(item, kBlanks);
+        const auto text_of_host = trimmed(take_until(",", rest), kBlanks);
         if (text_of_host.empty()) continue;
         auto host = ZABD_TRY(parse_host(text_of_host));
         parsed.hosts.push_back(std::move(host));

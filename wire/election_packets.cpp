@@ -1,11 +1,10 @@
 #include "wire/election_packets.hpp"
 
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "wire/extension_mark.hpp"
 #include "wire/jute.hpp"
 #include "wire/stream_decoder.hpp"
-
-#include <algorithm>
 
 namespace zabd::wire {
 namespace {
@@ -27,7 +26,7 @@ constexpr int kRemotenessShift = 24;
 
 constexpr std::int64_t kHelloOneAddress = -65536;
 constexpr std::int64_t kHelloAddresses = -65535;
-constexpr char kBetweenAddresses = '|';
+constexpr std::string_view kBetweenAddresses = "|";
 
 bool known_state(std::int32_t state) {
     return state >= static_cast<std::int32_t>(PeerState::kLooking) &&
@@ -66,16 +65,6 @@ std::string joined(const std::vector<std::string>& addresses) {
     return text;
 }
 
-std::vector<std::string> split(std::string_view text) {
-    std::vector<std::string> addresses;
-    while (!text.empty()) {
-        const auto size = std::min(text.find(kBetweenAddresses), text.size());
-        if (size != 0) addresses.emplace_back(text.substr(0, size));
-        text.remove_prefix(std::min(size + 1, text.size()));
-    }
-    return addresses;
-}
-
 Hello read_hello(StreamDecoder& in) {
     Hello hello;
     const auto version = in.get_long();
@@ -89,7 +78,8 @@ Hello read_hello(StreamDecoder& in) {
     if (in.whole() && text.value_or("").empty()) in.fail();
     if (!in.whole()) return hello;
     if (version == kHelloAddresses) {
-        hello.addresses = split(*text);
+        for (auto rest = *text; !rest.empty();)
+            if (const auto one = take_until(kBetweenAddresses, rest); !one.empty()) hello.addresses.emplace_back(one);
     } else {
         hello.addresses.emplace_back(*text);
     }

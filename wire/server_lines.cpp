@@ -65,9 +65,7 @@ Result<EnsembleServer> parse_peer_part(std::string_view text) {
     std::set<ServerAddress> addresses;
     std::set<std::string> roles;
     do {
-        const auto one = text.substr(0, text.find('|'));
-        text.remove_prefix(std::min(one.size() + 1, text.size()));
-        ZABD_TRY(parse_address(one, addresses, roles));
+        ZABD_TRY(parse_address(take_until("|", text), addresses, roles));
     } while (!text.empty());
     if (roles.size() > 1) return bad_line("has addresses with different roles. Write the role once, at the end");
     if (addresses.size() > kAddressesMax)
@@ -161,14 +159,9 @@ std::optional<Endpoint> EnsembleServer::for_clients() const { return dialable(cl
 std::optional<Endpoint> EnsembleServer::for_secure_clients() const { return dialable(secure_client, host); }
 
 Result<EnsembleServer> parse_server(std::string_view text) {
-    const auto next_part = [&] {
-        const auto part = text.substr(0, text.find(';'));
-        text.remove_prefix(std::min(part.size() + 1, text.size()));
-        return part;
-    };
-    auto server = ZABD_TRY(parse_peer_part(next_part()));
+    auto server = ZABD_TRY(parse_peer_part(take_until(";", text)));
     for (auto* endpoint : {&server.client, &server.secure_client}) {
-        const auto part = next_part();
+        const auto part = take_until(";", text);
         if (part.empty()) continue;  // also accepts a ; at the end, which templates may leave
         *endpoint = ZABD_TRY(parse_client_part(part));
     }
@@ -217,11 +210,8 @@ Result<void> EnsembleLines::add(std::string_view key, std::string_view value) {
 
 std::vector<std::string_view> list_items(std::string_view text) {
     std::vector<std::string_view> items;
-    while (!text.empty()) {
-        const auto item = text.substr(0, text.find_first_of(",\r\n"));
-        text.remove_prefix(std::min(item.size() + 1, text.size()));
-        if (!trimmed(item).empty()) items.push_back(trimmed(item));
-    }
+    while (!text.empty())
+        if (const auto item = trimmed(take_until(",\r\n", text)); !item.empty()) items.push_back(item);
     return items;
 }
 

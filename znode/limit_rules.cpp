@@ -117,9 +117,7 @@ ParsedLimitRules parse_limit_rules(std::string_view text) {
     ParsedLimitRules parsed;
     text = without_byte_order_mark(text);
     for (std::size_t number = 1; !text.empty(); ++number) {
-        const auto whole = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(whole.size() + 1, text.size()));
-        const auto line = trimmed(whole, " \t\r");
+        const auto line = trimmed(take_until("\n", text), " \t\r");
         if (line.empty() || line.starts_with('#')) continue;
         auto named = parsed.rules.size() < kLimitRulesMax
                          ? parse_named_rule(line)
@@ -185,8 +183,7 @@ std::expected<std::string, LimitChangeRefusal> changed_limit_lines(std::string_v
     std::string changed;
     bool found = false;
     while (!lines.empty()) {
-        const auto line = lines.substr(0, lines.find('\n'));
-        lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+        const auto line = take_until("\n", lines);
         if (!parse_limit_rules(line).rules.contains(change.name)) {
             changed.append(line).push_back('\n');
         } else if (!std::exchange(found, true)) {

@@ -2,10 +2,9 @@
 
 #include "base/assert.hpp"
 #include "base/number.hpp"
+#include "base/text.hpp"
 #include "znode/path.hpp"
 #include "znode/tree.hpp"
-
-#include <algorithm>
 
 namespace zabd::znode {
 
@@ -28,8 +27,7 @@ QuotaText parse_quota(std::string_view text) {
     if (text.size() > kTextBytesMax) text = text.substr(0, text.find_last_of(",;", kTextBytesMax) + 1);
     QuotaText quota;
     while (!text.empty()) {
-        const auto item = text.substr(0, text.find_first_of(",;"));
-        text.remove_prefix(std::min(item.size() + 1, text.size()));
+        const auto item = take_until(",;", text);
         const auto equals = item.find('=');
         if (equals == std::string_view::npos) continue;
         const auto key = item.substr(0, equals);

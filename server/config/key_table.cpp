@@ -1,8 +1,7 @@
 #include "server/config/key_table.hpp"
 
 #include "base/suggestions.hpp"
-
-#include <algorithm>
+#include "base/text.hpp"
 
 namespace zabd::server {
 namespace {
@@ -22,8 +21,7 @@ void KeyTable::add(const char* name, KeyValue value, const char* meaning, const 
 
 void KeyTable::ignore(const char* meaning, const char* reason, std::string_view names) {
     while (!names.empty()) {
-        const auto name = names.substr(0, names.find(' '));
-        names.remove_prefix(std::min(names.size(), name.size() + 1));
+        const auto name = take_until(" ", names);
         rows_.push_back({.name = name, .value = {}, .section = section_, .meaning = meaning, .reason = reason});
         meaning = "";
     }

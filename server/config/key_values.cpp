@@ -7,6 +7,7 @@
 #include "base/suggestions.hpp"
 #include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
+#include "base/text.hpp"
 #include "server/config/mistakes.hpp"
 #include "storage/layout.hpp"
 
@@ -190,11 +191,8 @@ KeyValue as_item_of(std::vector<std::string>& field) {
 
 std::vector<std::string> comma_list(std::string_view value) {
     std::vector<std::string> items;
-    while (!value.empty()) {
-        const auto item = value.substr(0, value.find(','));
-        value.remove_prefix(std::min(value.size(), item.size() + 1));
-        if (const auto text = trimmed(item); !text.empty()) items.emplace_back(text);
-    }
+    while (!value.empty())
+        if (const auto item = trimmed(take_until(",", value)); !item.empty()) items.emplace_back(item);
     return items;
 }
 

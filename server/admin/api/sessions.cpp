@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/number.hpp"
+#include "base/text.hpp"
 #include "base/time.hpp"
 #include "client/client.hpp"
 #include "server/admin/ask.hpp"
@@ -17,7 +18,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <functional>
 #include <limits>
@@ -91,10 +91,7 @@ Page page_of(Parameters& parameters) {
 
 /// Whether its id, address or one of its identities contains the text, in upper or lower case.
 bool session_matches(SessionId id, const ClientInfo* client, std::string_view wanted) {
-    const auto has = [&](std::string_view text) {
-        const auto lower = [](unsigned char c) { return std::tolower(c); };
-        return !std::ranges::search(text, wanted, {}, lower, lower).empty();
-    };
+    const auto has = [lower = lowered(wanted)](std::string_view text) { return lowered(text).contains(lower); };
     return wanted.empty() || has(hex(id)) ||
            (client && (has(client->address) || std::ranges::any_of(client->identities, has)));
 }

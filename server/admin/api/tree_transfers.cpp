@@ -5,6 +5,7 @@
 // Bounds    An import is held in memory, so its size is limited. The others hold one batch (recipes/subtree/batches.hpp).
 #include "server/admin/api/tree_transfers.hpp"
 
+#include "base/text.hpp"
 #include "client/client.hpp"
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/import.hpp"
@@ -124,8 +125,7 @@ asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(ops::subtr
     const auto executor = co_await asio::this_coro::executor;
     std::vector<ops::subtree::ExportedNode> nodes;
     for (std::size_t lines = 1, path_bytes = 0; !text.empty(); ++lines) {
-        const auto line = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        const auto line = take_until("\n", text);
         if (lines % kSliceNodes == 0) co_await asio::post(executor, asio::use_awaitable);
         memory.reserve_now(parsed_bytes(line));
         auto node = reader.read_line(line);

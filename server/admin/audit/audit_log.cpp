@@ -4,6 +4,7 @@
 #include "base/pressure.hpp"
 #include "base/system/descriptor.hpp"
 #include "base/system/file_call.hpp"
+#include "base/text.hpp"
 #include "server/admin/json_text.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
@@ -150,9 +151,8 @@ std::optional<FilePosition> parse_position(std::string_view text) {
 bool is_user(std::string_view users, std::string_view wanted) {
     if (users == wanted) return true;
     while (!users.empty()) {
-        const auto one = users.substr(0, users.find(','));
+        const auto one = take_until(",", users);
         if (one == wanted || one.substr(std::min(one.find(':'), one.size() - 1) + 1) == wanted) return true;
-        users.remove_prefix(std::min(one.size() + 1, users.size()));
     }
     return false;
 }

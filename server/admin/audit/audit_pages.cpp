@@ -1,6 +1,7 @@
 #include "server/admin/audit/audit_pages.hpp"
 
 #include "base/number.hpp"
+#include "base/text.hpp"
 
 #include <fmt/format.h>
 
@@ -33,8 +34,7 @@ struct AuditMergeSource {
 std::optional<AuditCursors> parse_audit_cursor(std::string_view cursor) {
     AuditCursors cursors;
     while (!cursor.empty()) {
-        auto entry = cursor.substr(0, cursor.find(','));
-        cursor.remove_prefix(std::min(entry.size() + 1, cursor.size()));
+        auto entry = take_until(",", cursor);
         const auto server = take_number_before<std::uint32_t>('@', entry);
         if (!server) return std::nullopt;
         cursors[ServerId{*server}] = entry;
