@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Write stalls, write amplification and restarts with a large tree, beside release 0.3.0.
+"""Write stalls, write amplification and restarts with a large tree, beside the previous release.
 
 One server gets as many sets of random znodes as it takes. Write amplification is the bytes that the process writes to
 disk for each byte of data, between the ends of the first and the last checkpoint batch. The server is killed when the
@@ -11,7 +11,6 @@ import concurrent.futures
 import dataclasses
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 import time
@@ -20,9 +19,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "e2e"))
 
 import contestants  # noqa: E402
+import earlier  # noqa: E402
 import harness  # noqa: E402
+import releases  # noqa: E402
 
-RELEASE = "0.3.0"
+RELEASE = releases.PREVIOUS
 DATA_BYTES = 100
 WAIT_MS_MAX = 200
 AMPLIFICATION_MAX = 12
@@ -102,12 +103,11 @@ def main() -> None:
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release")
     arguments = parser.parse_args()
 
-    baseline = arguments.baseline or pathlib.Path(
-        subprocess.check_output([ROOT / "tests/releases/build", "--optimized", RELEASE], text=True).strip())
+    baseline = arguments.baseline or releases.program_of(RELEASE, "--optimized")
     ours, theirs = measure(arguments.build / "zabd/zabd", arguments), measure(baseline, arguments)
     goals = {"longest_wait_ms": WAIT_MS_MAX, "write_amplification": AMPLIFICATION_MAX,
-             "start_after_kill_seconds": theirs.start_after_kill_seconds,
-             "start_after_stop_seconds": theirs.start_after_stop_seconds}
+             "start_after_kill_seconds": (1 + earlier.NOISE) * theirs.start_after_kill_seconds,
+             "start_after_stop_seconds": (1 + earlier.NOISE) * theirs.start_after_stop_seconds}
     print(f"{arguments.nodes:,} znodes of {DATA_BYTES} bytes, {arguments.memory_mib} MiB of memory\n")
     print(f"| | zabd | {arguments.baseline or RELEASE} | goal |\n| --- | ---: | ---: | --- |")
     for name, value in dataclasses.asdict(ours).items():

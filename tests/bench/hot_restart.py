@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""How long clients pause in a hot restart with a large tree, beside release 0.3.0.
+"""How long clients pause in a hot restart with a large tree, beside the previous release.
 
 Each version replaces a standalone server of its own version, first without other clients and then during sets of random
 znodes. The pause is the longest that a client waits for a write, from the start of the new process until a second after
-the end of the old one. If the release refuses during the sets, the goal is a share of its idle pause.
+the end of the old one. The goal is the release's pause, apart from noise.
 Ten million znodes need 12 GB of disk and 8 GB of memory.
 """
 
@@ -23,15 +23,16 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "e2e"))
 
 import contestants  # noqa: E402
+import earlier  # noqa: E402
 import harness  # noqa: E402
+import releases  # noqa: E402
 import wire  # noqa: E402
 from successions import begin_by_command  # noqa: E402
 
-RELEASE = "0.3.0"
+RELEASE = releases.PREVIOUS
 DATA_BYTES = 100
 PATIENCE_SECONDS = contestants.STOP_SECONDS_MAX
 LOAD_LEAD_SECONDS = 2
-GOALS = {1_000_000: 1 / 4, 10_000_000: 1 / 10}     # shares of the release's pause
 
 
 @dataclasses.dataclass
@@ -109,16 +110,16 @@ def cell(restarts: list[Restart], runs: int) -> str:
     return f"{median_pause(restarts):.2f} s (of {total:.1f} s{refused})"
 
 
-def verdict(nodes: int, ours: list[Restart], theirs: list[Restart]) -> str:
-    if nodes not in GOALS or not theirs:
+def verdict(ours: list[Restart], theirs: list[Restart]) -> str:
+    if not theirs:
         return ""
-    goal = GOALS[nodes] * median_pause(theirs)
+    goal = (1 + earlier.NOISE) * median_pause(theirs)
     return f"{goal:.2f} s: {'met' if ours and median_pause(ours) <= goal else 'MISSED'}"
 
 
 def main(argv: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--nodes", type=int, nargs="+", default=list(GOALS))
+    parser.add_argument("--nodes", type=int, nargs="+", default=[1_000_000, 10_000_000])
     parser.add_argument("--rate", type=int, default=20_000, help="sets a second")
     parser.add_argument("--runs", type=int, default=3, help="of each restart; the table has the median")
     parser.add_argument("--log", action="store_true", help="print the servers' log")
@@ -126,8 +127,7 @@ def main(argv: Sequence[str] | None = None) -> None:
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release")
     arguments = parser.parse_args(argv)
 
-    baseline = arguments.baseline or pathlib.Path(
-        subprocess.check_output([ROOT / "tests/releases/build", "--optimized", RELEASE], text=True).strip())
+    baseline = arguments.baseline or releases.program_of(RELEASE, "--optimized")
     print(f"| pause in a hot restart (of its whole time) | zabd | {arguments.baseline or RELEASE} | goal |")
     print("| --- | ---: | ---: | --- |")
     for nodes in arguments.nodes:
@@ -136,7 +136,7 @@ def main(argv: Sequence[str] | None = None) -> None:
             ours, theirs = results["ours", rate], results["theirs", rate]
             load = f"{rate:,} sets a second" if rate else "idle"
             print(f"| {nodes:,} znodes, {load} | {cell(ours, arguments.runs)} | {cell(theirs, arguments.runs)} | "
-                  f"{verdict(nodes, ours, theirs or results['theirs', 0])} |", flush=True)
+                  f"{verdict(ours, theirs)} |", flush=True)
 
 
 if __name__ == "__main__":

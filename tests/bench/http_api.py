@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The HTTP API beside that of zabd 0.5.0 and etcd's JSON gateway: standalone servers, in turns, and the median counts.
+"""The HTTP API beside the previous release's and etcd's JSON gateway: standalone servers in turns; the median counts.
 
 wrk reads or writes one value of 100 bytes over 16 connections; the standalone etcd's reads are serializable.
 Then three members of each serve linearizable reads, one member at a time, and the CPU time of all three counts.
@@ -239,16 +239,16 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--watchers", type=int, default=10_000, help="the most")
     parser.add_argument("--zabd", type=pathlib.Path, help="default: the release build")
-    parser.add_argument("--earlier", type=pathlib.Path, help="zabd 0.5.0; default: builds it")
+    parser.add_argument("--earlier", type=pathlib.Path, help=f"zabd {releases.PREVIOUS}; default: builds it")
     arguments = parser.parse_args()
+    earlier = arguments.earlier or releases.program_of(releases.PREVIOUS, "--optimized")
     allow_all_open_files()
     rows: dict[str, dict[str, list[float]]] = {}
     with contextlib.ExitStack() as ends:
         directory = pathlib.Path(ends.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
         zabd = Zabd(ends, directory / "zabd", arguments.zabd or harness.zabd_binary())
         servers = {"zabd": zabd, "etcd": Etcd(ends, directory / "etcd"),
-                   "zabd 0.5.0": Zabd(ends, directory / "earlier",
-                                      arguments.earlier or releases.program_of("0.5.0", "--optimized"))}
+                   f"zabd {releases.PREVIOUS}": Zabd(ends, directory / "earlier", earlier)}
         for server in servers.values():
             server.ask(server.write)
         report_crowd(zabd, arguments.watchers)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The processor time of a request as people run the server: many clients, mTLS, ACLs, audit log, archive and limits.
 
-    scripts/bench production --rows 1000,members --contestants inline,0.3.0
+    scripts/bench production --rows 1000,members --contestants inline,previous
 
 Prints a Markdown table for each row. tests/bench/README.md describes the method.
 """
@@ -34,8 +34,8 @@ from results import figure  # noqa: E402
 from run import raise_descriptor_limit  # noqa: E402
 
 IO_THREADS = {"inline": 0, "threads": 2}
-SERVERS = (*IO_THREADS, "0.3.0", "zookeeper")
-TITLES = {"inline": "zabd, inline", "threads": "zabd, 2 I/O threads", "0.3.0": "zabd 0.3.0", "0.2.0": "zabd 0.2.0",
+SERVERS = (*IO_THREADS, "previous", "zookeeper")
+TITLES = {"inline": "zabd, inline", "threads": "zabd, 2 I/O threads", "previous": f"zabd {releases.PREVIOUS}",
           "zookeeper": "ZooKeeper", "echo": "echo"}
 SESSION_MS = 3_600_000      # sessions send no pings while other contestants have their turn
 THREAD_SHARE_MIN = 0.03     # threads that take less of the time are not listed
@@ -65,10 +65,10 @@ ROWS = {
     "lone": Row(1, length=0.5),
     "1000": Row(1000),
     "10000": Row(10_000, length=1.5),
-    "1000-saturated": Row(1000, contestants=(*IO_THREADS, "0.3.0"), saturated=True),
-    "10000-saturated": Row(10_000, contestants=(*IO_THREADS, "0.3.0"), saturated=True, length=1.5),
+    "1000-saturated": Row(1000, contestants=(*IO_THREADS, "previous"), saturated=True),
+    "10000-saturated": Row(10_000, contestants=(*IO_THREADS, "previous"), saturated=True, length=1.5),
     "members": Row(60, 16, ("set",), SERVERS, ensemble=True, length=2),
-    "pipelined": Row(60, 16, ("get", "children", "set", "mixed", "ephemeral", "create"), (*IO_THREADS, "0.2.0"),
+    "pipelined": Row(60, 16, ("get", "children", "set", "mixed", "ephemeral", "create"), (*IO_THREADS, "previous"),
                      ("plain",)),
 }
 
@@ -129,7 +129,7 @@ class Stage(contextlib.ExitStack):
     def _program(self, contestant: str) -> pathlib.Path:
         if contestant in IO_THREADS:
             return (self._arguments.zabd or self._programs.zabd).resolve()
-        return releases.program_of(contestant, "--optimized")
+        return releases.program_of(releases.PREVIOUS, "--optimized")
 
     def _production_settings(self, kind: str, archive: pathlib.Path) -> dict[str, object]:
         """Those of docs/production.md that bear on requests, and limits for tenants."""

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""How soon a crowd of TLS clients has moved to another member: zabd, its 0.3.0 and ZooKeeper, RSA 2048 on both sides.
+"""How soon a crowd of TLS clients has moved to another member: zabd, its previous release and ZooKeeper.
 
 All TLS clients of one follower reconnect to the other one, with and without offering their session tickets. Before and
 meanwhile a plain client of that follower reads, and calls sync, which travels between the members as heartbeats do.
+Both sides use RSA 2048.
 
     scripts/bench tls --clients 5000 --rounds 3
 """
@@ -20,7 +21,6 @@ import selectors
 import socket
 import ssl
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
@@ -32,12 +32,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 import contestants  # noqa: E402
 import harness  # noqa: E402
+import releases  # noqa: E402
 import secured  # noqa: E402
 import wire  # noqa: E402
 from wire import Op  # noqa: E402
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-RELEASE = "0.3.0"
+RELEASE = releases.PREVIOUS
 KINDS = ("zabd", RELEASE, "zookeeper")
 SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbeats
 CALM_SECONDS = 1
@@ -184,8 +184,7 @@ def measure(kind: str, directory: pathlib.Path, arguments: argparse.Namespace) -
     for member in ensemble.members.values():
         member.write_config(**settings(certificates))
         if kind == RELEASE:
-            member.use_program(
-                subprocess.check_output([ROOT / "tests/releases/build", "--optimized", RELEASE], text=True).strip())
+            member.use_program(releases.program_of(RELEASE, "--optimized"))
     with ensemble:
         source, target = (ensemble[number] for number in ensemble.followers())
         for offers in (False, True):
