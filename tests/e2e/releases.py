@@ -1,6 +1,5 @@
-"""What earlier releases left in tests/releases, and how to start today's server on it. Of a folder there:
+"""What releases left in tests/releases, and how to start today's server on it. The stored data in a folder there:
 
-    commit                from which its server is built
     lone.tar.xz           data directory of a lone server that was killed under load, with a session open
     member.tar.xz         the same of a member of an ensemble
     adopted-*.tar.xz      the same two, of servers that took over ZooKeeper's directories in place
@@ -10,9 +9,11 @@
     archive.tar.xz        an archive, with the tree at its end in nodes.json
     backup.tar.xz         a backup, likewise
     export.jsonl          what its zabctl exported of write_exported_tree(); export-http.jsonl: its HTTP endpoint
-    lone.cfg              keys of zoo.cfg that a lone server acts on; member.cfg: a member's
-    settings.json         how that release understood both
-    headers.txt           the include paths and C++ names that it added (test_released_headers.py)
+
+From 0.6.0 on, a folder also has what users wrote for that release (see also test_released_*.py):
+
+    commit                from which its programs are built
+    configs/*.cfg         files with keys of zoo.cfg; configs/settings.json: how that release understood them
     routes.txt            the HTTP endpoint's routes, each with the status that it answers
 """
 
@@ -43,25 +44,29 @@ from mixed import SETTINGS, SUPER_AUTH
 from waiting import SECONDS, eventually
 
 ROOT = pathlib.Path(__file__).parent.parent / "releases"
-VERSIONS = sorted((path.name for path in ROOT.glob("[0-9]*")), key=lambda name: [int(n) for n in name.split(".")])
+PREVIOUS = max((path.name for path in ROOT.glob("[0-9]*")), key=lambda name: [int(n) for n in name.split(".")])
 NO_HISTORY = 3      # exit code of tests/releases/build
-BINARIES_COMMIT = (ROOT / "0.4.0/commit").read_text().strip()     # has the packages and programs of 0.1.0 and 0.2.0
 
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 SUPER = ("--auth", "digest:" + SUPER_AUTH.decode())
 HTTP_EXPORT = "/api/v1/tree%s?recursive=true&data=true&acl=true"
 
 
-def since(first: str) -> list[Any]:
-    """Parameters for a test: that release and all later ones."""
-    *older, previous = VERSIONS[VERSIONS.index(first):]
-    return [*(pytest.param(version, marks=pytest.mark.older_release) for version in older),
-            pytest.param(previous, marks=pytest.mark.previous_release)]
+def each(pattern: str) -> pytest.MarkDecorator:
+    """Runs a test for each such file of each release."""
+    files = sorted(ROOT.glob(f"*/{pattern}"))
+    assert files, f"no release has {pattern}"
+    return pytest.mark.parametrize("file", files, ids=lambda path: str(path.relative_to(ROOT)))
+
+
+def previous() -> Any:
+    """The previous release as a test's parameter."""
+    return pytest.param(PREVIOUS, marks=pytest.mark.previous_release)
 
 
 def program_of(release: str, *build_options: str) -> pathlib.Path:
-    """The zabd of a release, such as "0.2.0". Its first build takes minutes, so a test takes the release from since(),
-    or has the mark `older_release`."""
+    """The zabd of a release, with its zabctl beside it. The first build takes minutes, so a test takes the release from
+    previous(), or has the mark `previous_release`."""
     built = subprocess.run([ROOT / "build", *build_options, release], capture_output=True, text=True)
     if built.returncode == NO_HISTORY:
         pytest.skip(built.stderr)
@@ -69,24 +74,9 @@ def program_of(release: str, *build_options: str) -> pathlib.Path:
     return pathlib.Path(built.stdout.rstrip("\n"))
 
 
-def binary_of(release: str, name: str, directory: pathlib.Path) -> pathlib.Path:
-    """Copies a file that was built for 0.1.0 or 0.2.0 from the repository's history into the directory."""
-    shown = subprocess.run(["git", f"--git-dir={ROOT}/../../.git", "cat-file", "blob",
-                            f"{BINARIES_COMMIT}:tests/releases/{release}/{name}"], capture_output=True)
-    if shown.returncode != 0:
-        pytest.skip(f"needs a clone with the whole history: {shown.stderr.decode()}")
-    (directory / name).write_bytes(shown.stdout)
-    return directory / name
-
-
-def package_of(release: str, directory: pathlib.Path) -> pathlib.Path:
-    return binary_of(release, f"zabd_{release}_amd64.deb", directory)
-
-
-def packaged_programs(release: str, directory: pathlib.Path) -> pathlib.Path:
-    """Unpacks that package in the directory. Returns the folder with zabd and zabctl."""
-    harness.run("dpkg-deb", "--extract", package_of(release, directory), directory)
-    return directory / "usr/bin"
+def package_of(release: str) -> pathlib.Path:
+    """Its Debian package. The first build takes longer still, so the test has the mark `long`."""
+    return program_of(release, "--package")
 
 
 def zabctl(address: str, *arguments: object, **options: Any) -> Done:

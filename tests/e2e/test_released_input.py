@@ -9,9 +9,9 @@ import os
 import shlex
 import subprocess
 
+import releases
 import test_zabctl
 from sources import ROOT
-from test_released_programs import RELEASES
 from waiting import SECONDS
 
 server, zk = test_zabctl.server, test_zabctl.zk
@@ -27,11 +27,6 @@ CALLS = """create /b x world:anyone:cdrwa; create /b -t 9000; create /b -f data;
 
 # Calls whose old result was wrong, by the words of their step in CHANGELOG.md.
 CORRECTED = {
-    "`-v ''`": {"set /a x -v ''", "delete /a -v ''", "setAcl /a world:anyone:r -v ''"},
-    "`-f ''`": {"create /b -f ''", "set /a -f ''"},
-    "empty path": {"elect '' --id ann -- true",
-                   "lock '' --id ann --acl world:anyone:cdrwa --layout both --wait 60 --kill-after 9 -- true x"},
-    "without a program": {"elect /b --id ann -- ''", "elect /b --id ann --"},
     "`set` without data": {"set /a -v 0"},
     "an empty word": {"create /b x ''", "multi create /b x ''", "export /a -o ''", "tree /a -d ''",
                       "find /a '' --data x -d 1", "find /a b --data '' -d 1", "find /a b --data x -d ''"},
@@ -59,8 +54,9 @@ def test_what_a_release_accepted_is_accepted(server, zk, tmp_path):
 
     (tmp_path / "data").write_text("x")
     if release := os.environ.get("ZABD_RECORD"):
-        (RELEASES / release / "accepted.txt").write_text("".join(f"{call}\n" for call in variants() if accepts(call)))
-    recorded = {call for file in RELEASES.glob("*/accepted.txt") for call in file.read_text().splitlines()}
+        accepted = "".join(f"{call}\n" for call in variants() if accepts(call))
+        (releases.ROOT / release / "accepted.txt").write_text(accepted)
+    recorded = {call for file in releases.ROOT.glob("*/accepted.txt") for call in file.read_text().splitlines()}
     assert {call for call in recorded if not accepts(call)} == set().union(*CORRECTED.values())
 
 

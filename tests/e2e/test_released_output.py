@@ -1,4 +1,4 @@
-"""Every command of zabctl prints what it printed in each release, as text and as JSON: tests/releases/*/output.json.
+"""Every command of zabctl prints what it printed in a release, as text and as JSON: tests/releases/*/output.json.
 
 A script reads a line's fields by their number, or its last one. So a line may gain only fields that keep both. A JSON
 object may gain members. To record a release, run this with ZABD_RECORD=RELEASE and its zabctl in ZABCTL_BINARY.
@@ -14,8 +14,9 @@ import pytest
 from kazoo.client import KazooClient
 
 import admin
+import releases
 from admin_ensemble import AdminEnsemble
-from test_released_programs import RELEASES, folders_with, still_holds
+from test_released_programs import still_holds
 from test_zabctl import COMMANDS, PATIENT, SHELL_COMMANDS, USAGE, binary, environment
 from waiting import SECONDS, eventually
 
@@ -97,7 +98,7 @@ def outputs(tmp_path_factory):
     found = run_all(tmp_path_factory.mktemp("text"), "") | run_all(tmp_path_factory.mktemp("json"), "--json")
     if release := os.environ.get("ZABD_RECORD"):
         rows = [f"{json.dumps(call)}: {json.dumps(lines)}" for call, lines in found.items() if lines[-1] != USAGE]
-        (RELEASES / release / "output.json").write_text("{\n" + ",\n".join(rows) + "\n}\n")
+        (releases.ROOT / release / "output.json").write_text("{\n" + ",\n".join(rows) + "\n}\n")
     return found
 
 
@@ -113,15 +114,9 @@ def test_every_command_is_called(outputs):
     assert {call.lstrip("<").split()[0] for call in outputs} - {"--json"} == (COMMANDS | SHELL_COMMANDS) - UNRECORDED
 
 
-@folders_with("output.json")
-def test_each_command_prints_what_it_printed(release, outputs):
-    recorded = json.loads((release / "output.json").read_text())
-    # In two places the releases contradict each other. The output is that of the other three.
-    if release.name == "0.4.0":     # the state was the last field
-        assert all(map(str.startswith, outputs["members list"], recorded.pop("members list")[:-1]))
-    if release.name == "0.1.0":     # there was no line after the table, and numbers were strings
-        assert recorded.pop("status")[:-1] == outputs["status"][:-2]
-        assert recorded.pop("--json status")[0][0].keys() <= outputs["--json status"][0][0].keys()
+@releases.each("output.json")
+def test_each_command_prints_what_it_printed(file, outputs):
+    recorded = json.loads(file.read_text())
     for call, lines in recorded.items():        # since 0.7.0, an export has an end line
         if call.endswith("export /app") and "end" not in str(lines[-2]):
             lines.insert(-1, {"end": True, "nodes": 0} if "--json" in call else '{"end":true,"nodes":N}')

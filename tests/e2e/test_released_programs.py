@@ -1,10 +1,10 @@
-"""What was written for earlier releases goes on working: the programs and scripts in tests/releases.
+"""What was written for 0.6.0 or a later release goes on working: the programs and scripts in tests/releases.
 
 Of each folder there, this test takes
 
-    CMakeLists.txt                     a project of programs; each is run with a server's address and ends with 0
-    script.zabctl, script.expected     lines for zabctl's standard input, and what it prints
-    commands.sh, commands.expected     a shell script around zabctl, and what it prints
+    */CMakeLists.txt      a project of programs; each is run with the address of a new server, and ends with 0
+    scripts/*.zabctl      lines for zabctl's standard input; *.expected: what it prints
+    scripts/*.sh          a shell script around zabctl; *.expected: what it prints
 
 What differs from run to run stands as a word in capitals in the expected text. A JSON object may have got more members.
 """
@@ -20,8 +20,9 @@ import pytest
 
 import harness
 from admin import OPERATOR, WithAdmin, admin_server
+from releases import each
 
-RELEASES = pathlib.Path(__file__).resolve().parents[1] / "releases"
+CONFIG = {"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true"}
 SECONDS_MAX = 300  # of a program or script
 END_LINE = '{"end":true,'      # of an export, since 0.7.0
 CHANGING = (
@@ -34,16 +35,9 @@ CHANGING = (
 )
 
 
-def folders_with(name: str) -> pytest.MarkDecorator:
-    """Runs a test for each release that has such a file."""
-    folders = sorted(path.parent for path in RELEASES.glob(f"*/{name}"))
-    assert folders, f"no release has {name}"
-    return pytest.mark.parametrize("release", folders, ids=[folder.name for folder in folders])
-
-
 @pytest.fixture
 def server(only_zabd: None, tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
-    with admin_server(tmp_path / "server", {"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true"}) as running:
+    with admin_server(tmp_path / "server", CONFIG) as running:
         yield running
 
 
@@ -77,29 +71,30 @@ def assert_prints(expected: pathlib.Path, found: str, server: WithAdmin) -> None
 
 
 @pytest.mark.full
-@folders_with("CMakeLists.txt")
-def test_programs_compile_and_run(release: pathlib.Path, build_project: Callable[[pathlib.Path], pathlib.Path],
-                                  server: WithAdmin) -> None:
-    programs = [path for path in build_project(release).iterdir() if path.is_file() and os.access(path, os.X_OK)]
+@each("*/CMakeLists.txt")
+def test_programs_compile_and_run(only_zabd: None, file: pathlib.Path, tmp_path: pathlib.Path,
+                                  build_project: Callable[[pathlib.Path], pathlib.Path]) -> None:
+    programs = [path for path in build_project(file.parent).iterdir() if path.is_file() and os.access(path, os.X_OK)]
     assert programs
     for program in programs:
-        print(harness.run(program, server.address, timeout=SECONDS_MAX))
+        with admin_server(tmp_path / program.name, CONFIG) as server:
+            print(harness.run(program, server.address, timeout=SECONDS_MAX))
 
 
-@folders_with("script.zabctl")
-def test_lines_for_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: WithAdmin) -> None:
-    with open(release / "script.zabctl", "rb") as script:
+@each("scripts/*.zabctl")
+def test_lines_for_zabctl_print_the_same(file: pathlib.Path, prefix: pathlib.Path, server: WithAdmin) -> None:
+    with open(file, "rb") as script:
         found = harness.run(prefix / "bin/zabctl", "--server", server.address, stdin=script, timeout=SECONDS_MAX)
-    assert_prints(release / "script.expected", found, server)
+    assert_prints(file.with_suffix(".expected"), found, server)
 
 
-@folders_with("commands.sh")
-def test_shell_scripts_around_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: WithAdmin,
+@each("scripts/*.sh")
+def test_shell_scripts_around_zabctl_print_the_same(file: pathlib.Path, prefix: pathlib.Path, server: WithAdmin,
                                                     tmp_path: pathlib.Path) -> None:
     with socket.socket() as nobody:
         nobody.bind((harness.HOST, 0))  # and does not listen
         environment = {**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}", "ZABD_SERVER": server.address,
                        "ENDPOINT": f"{harness.HOST}:{server.admin_port}", "ZABD_TOKEN": OPERATOR,
                        "NOBODY": f"{harness.HOST}:{nobody.getsockname()[1]}"}
-        found = harness.run("bash", release / "commands.sh", cwd=tmp_path, env=environment, timeout=SECONDS_MAX)
-    assert_prints(release / "commands.expected", found, server)
+        found = harness.run("bash", file, cwd=tmp_path, env=environment, timeout=SECONDS_MAX)
+    assert_prints(file.with_suffix(".expected"), found, server)

@@ -1,4 +1,4 @@
-"""What users of earlier releases have goes on working: data, backups, zoo.cfg, HTTP routes (see releases.py)."""
+"""The data, backups and exports of every release open, and the zoo.cfg and HTTP routes of 0.6.0 work (releases.py)."""
 
 import json
 import pathlib
@@ -13,19 +13,13 @@ from admin import admin_server
 from backups import lasting, restored_tree, session, zabd
 from every_kind import LIVES_MS, tree_of
 from mixed import differences
+from releases import each
 from wire import Op
 
 
 @pytest.fixture(autouse=True)
 def _of_zabd(only_zabd: None) -> None:
     pass
-
-
-def each(pattern: str) -> pytest.MarkDecorator:
-    """Runs a test for each such file of each release."""
-    files = sorted(releases.ROOT.glob(f"*/{pattern}"))
-    assert files, f"no release has {pattern}"
-    return pytest.mark.parametrize("file", files, ids=lambda path: f"{path.parent.name}/{path.name}")
 
 
 def check_opened(server: harness.Server, expected: dict) -> None:
@@ -97,7 +91,7 @@ def test_an_archive_is_restored(file: pathlib.Path, tmp_path: pathlib.Path) -> N
     check_restored(file, tmp_path)
 
 
-@each("*.cfg")
+@each("configs/*.cfg")
 def test_a_configuration_file_means_what_it_meant(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
     then = json.loads((file.parent / "settings.json").read_text())[file.name]
     now = releases.settings(file, tmp_path / "server")
