@@ -25,7 +25,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
         endif()
     endif()
     foreach(name ${names})
-        zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not (full or previous_release or older_release)")
+        zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not (full or previous_release)")
     endforeach()
     zabd_e2e_test(init test_init.py e2e 900 -k "not killed${without_zabctl}")       # killing needs a shim
     zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
@@ -53,7 +53,7 @@ macro(zabd_label label)
     endforeach()
 endmacro()
 
-# For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; earlier releases; the project.
+# For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; what releases left; the project.
 zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
     client recipes zabctl zabctl_arguments data_moves first_mistakes init
@@ -73,10 +73,6 @@ zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavaila
 
 # Tests with a mark of pytest.ini get an entry of their own, with the label of that mark.
 set(full "(needs_java|mark\\.full)")
-file(GLOB releases RELATIVE ${PROJECT_SOURCE_DIR}/tests/releases CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/releases/[0-9]*)
-list(SORT releases COMPARE NATURAL)
-list(POP_BACK releases)
-list(JOIN releases "|" older_releases)
 file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS test_*.py */test_*.py)
 foreach(file ${files})
     string(REGEX REPLACE "test_(.*)\\.py$" "\\1" name ${file})
@@ -89,13 +85,11 @@ foreach(file ${files})
         set(label features)
     endif()
 
-    set(rest "not older_release")
-    if(text MATCHES "mark\\.older_release|releases\\.since\\(\"(${older_releases})\"")
-        zabd_e2e_test(${name}-releases ${file} releases-long 1800 -m older_release)
-    endif()
-    if(text MATCHES "mark\\.previous_release|releases\\.since" AND NOT label STREQUAL previous-release)
+    set(rest "not previous_release")
+    if(label STREQUAL previous-release)
+        set(rest previous_release)
+    elseif(text MATCHES "mark\\.previous_release|releases\\.previous\\(")
         zabd_e2e_test(${name}-previous ${file} previous-release 900 -m previous_release)
-        string(APPEND rest " and not previous_release")
     endif()
     if(text MATCHES ${full} AND label MATCHES "^(e2e|features)$")
         zabd_e2e_test(${name}-full ${file} zookeeper 900 -m "full and ${rest}")

@@ -6,7 +6,6 @@ import urllib.parse
 
 import pytest
 
-import releases
 from admin_ensemble import AdminEnsemble, session_of
 from bad_disks import BadDiskEnsemble
 from waiting import SECONDS
@@ -237,13 +236,11 @@ def test_members_answer_without_a_quorum_unless_their_endpoint_is_switched_off(t
         ensemble.kill_all()
 
 
-@pytest.mark.older_release
-def test_zookeeper_and_an_earlier_release_are_named_and_sent_nothing(tmp_path):
-    ensemble = Members(tmp_path / "ensemble", voters=4, kinds={3: "zookeeper"}, config=CONFIG)
-    ensemble[4].use_program(releases.program_of("0.2.0"))
-    with ensemble, ensemble.client_at(2) as client:
+@pytest.mark.full
+def test_zookeeper_is_named_and_sent_nothing(tmp_path):
+    with Members(tmp_path, kinds={3: "zookeeper"}, config=CONFIG) as ensemble, ensemble.client_at(2) as client:
         for route in ROUTES:
-            ensemble.await_missing(1, route, dict.fromkeys((3, 4), "it is ZooKeeper, or zabd before 0.3.0"))
+            ensemble.await_missing(1, route, {3: "it is ZooKeeper"})
         ensemble.admin(1).await_answer(f"/api/v1/sessions/{session_of(client)}?servers=all",
                                        lambda body: body["server"] == 2)
         ensemble.await_all_in()

@@ -5,7 +5,6 @@ import time
 
 import pytest
 
-import releases
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from bad_disks import BadDiskEnsemble
@@ -111,13 +110,11 @@ def test_a_base_backup_in_the_archive_counts(only_zabd, tmp_path):
         assert before <= eventually(lambda: backup_at(server)) <= now_ms()
 
 
-@pytest.mark.older_release
-def test_what_zookeeper_and_an_earlier_release_do_not_report_is_unknown(tmp_path):
-    ensemble = Members(tmp_path, kinds={2: "zookeeper"})
-    ensemble[3].use_program(releases.program_of("0.5.0"))
-    with ensemble:
-        for member in (2, 3):
-            assert ensemble.await_row(1, member, lambda row: row["version"])["vitals"] is None
+@pytest.mark.full
+def test_what_zookeeper_does_not_report_is_unknown(tmp_path):
+    with Members(tmp_path, kinds={2: "zookeeper"}) as ensemble:
+        assert ensemble.await_row(1, 2, lambda row: row["version"])["vitals"] is None
+        ensemble.await_row(1, 3, lambda row: row["vitals"])
         ensemble.kill(2, 3)
         assert ensemble.await_row(1, 2, lambda row: not row["reachable"])["down_since_ms"] is None
         ensemble.await_row(1, 3, lambda row: row["down_since_ms"])

@@ -72,10 +72,10 @@ def with_short_timeouts(directory, kinds):
     return unstarted(MixedEnsemble(directory, {1: ZABD, 2: ZABD, 3: ZABD, **kinds}, config=config))
 
 
-@pytest.mark.parametrize("peer", [ZABD, pytest.param(ZOOKEEPER, marks=mixed.needs_java), *releases.since("0.4.0")])
+@pytest.mark.parametrize("peer", [ZABD, pytest.param(ZOOKEEPER, marks=mixed.needs_java), releases.previous()])
 def test_a_raised_timeout_is_in_the_state_of_every_member(peer, tmp_path):
     with with_short_timeouts(tmp_path, {2: ZOOKEEPER} if peer == ZOOKEEPER else {}) as ensemble:
-        if peer in releases.VERSIONS:
+        if peer == releases.PREVIOUS:
             ensemble[2].use_program(releases.program_of(peer))
         session = session_before_a_raise(ensemble)
         assert granted(ensemble[1], session) == LONG
@@ -91,12 +91,9 @@ def test_a_raised_timeout_is_in_the_state_of_every_member(peer, tmp_path):
         assert granted(ensemble[3], session) == LONG, "by the snapshot of member 2"
 
 
-@pytest.mark.parametrize("leader", [pytest.param(ZOOKEEPER, marks=mixed.needs_java),
-                                    pytest.param("0.4.0", marks=pytest.mark.older_release)])
-def test_a_timeout_that_the_leader_cannot_replicate_is_not_granted(leader, tmp_path):
-    with with_short_timeouts(tmp_path, {3: ZOOKEEPER} if leader == ZOOKEEPER else {}) as ensemble:
-        if leader in releases.VERSIONS:
-            ensemble[3].use_program(releases.program_of(leader))
+@mixed.needs_java
+def test_a_timeout_that_the_leader_cannot_replicate_is_not_granted(tmp_path):
+    with with_short_timeouts(tmp_path, {3: ZOOKEEPER}) as ensemble:
         assert granted(ensemble[1], session_before_a_raise(ensemble)) == SHORT
 
 

@@ -228,4 +228,4 @@ def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, t
 @pytest.mark.parametrize("voters", [3, 5])
 @pytest.mark.timed
 def test_histories_are_linearizable_beside_the_previous_release(only_zabd, request, tmp_path, seed, voters):
-    play_all_rounds(request, tmp_path, seed, releases.VERSIONS[-1], voters=voters, observers=1)
+    play_all_rounds(request, tmp_path, seed, releases.PREVIOUS, voters=voters, observers=1)

@@ -310,9 +310,9 @@ def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(orig
         assert ensemble.mode(1) is None and not any(tmp_path.rglob("quarantine-*"))
 
 
-@pytest.mark.parametrize("release", releases.since("0.2.0"))
-def test_two_releases_share_a_restored_history_and_its_archive(release, tmp_path):
-    old, archive = releases.program_of(release), tmp_path / "archive"
+@pytest.mark.previous_release
+def test_two_releases_share_a_restored_history_and_its_archive(tmp_path):
+    old, archive = releases.program_of(releases.PREVIOUS), tmp_path / "archive"
     releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
     ensemble = Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1))
     zabd("restore", "--from", tmp_path / "backup", "--to", *(one.data_dir for one in ensemble.members.values()))

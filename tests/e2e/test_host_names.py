@@ -11,7 +11,6 @@ import subprocess
 import pytest
 
 import harness
-import releases
 import wire
 from admin import admin_server
 from ensemble import Ensemble
@@ -172,15 +171,3 @@ def test_a_successor_without_its_name_does_not_disturb_the_member(name, tmp_path
                                text=True, timeout=SECONDS, check=False)
         assert ended.returncode == 1 and "cannot listen on zoo1.test" in ended.stderr
         assert "requests a hot restart" not in ensemble[1].log_text()
-
-
-@pytest.mark.older_release
-def test_hot_restarts_to_and_from_a_release_with_one_socket(name, tmp_path):
-    earlier = releases.program_of("0.3.0")
-    server = harness.zabd(tmp_path, PATIENT, clientPortAddress=name("zoo.test", *BOTH))
-    with server, session_at(BOTH[0], server) as link:
-        for program, addresses in ((earlier, BOTH[:1]), (harness.zabd_binary(), BOTH)):
-            server.use_program(program)
-            server.replace()
-            link.result(Op.EXISTS, wire.exists("/"))
-            assert addresses_of(server) == set(addresses)

@@ -1,5 +1,5 @@
-"""Take-overs as installations really have them: by command and by signal, from this and earlier releases, with every
-port and feature that zabd has, with a configuration that changes, at the limit of open files, and as other users."""
+"""Take-overs as installations really have them: by command and by signal, from this and the previous release,
+with every port and feature, with a configuration that changes, at the limit of open files, and as other users."""
 
 import contextlib
 import fcntl
@@ -21,7 +21,7 @@ import wire
 from backups import archiving, await_archived, zabd
 from ensemble import Ensemble
 from secured import JAAS, context, digest_section, secure_session, secure_settings, written, zabctl
-from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal, listening, replace_by_signal
+from successions import PATIENT, WAYS, Steady, begin_by_command, listening, replace_by_signal
 from waiting import SECONDS, eventually
 from wire import Op, WatchMode
 from writers import lost
@@ -29,7 +29,7 @@ from writers import lost
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 needs_namespaces = pytest.mark.skipif(not namespaces.available(), reason="needs root with the right to make namespaces")
 ways = pytest.mark.parametrize("way", WAYS)
-from_releases = pytest.mark.parametrize("release", ["this", *releases.since("0.2.0")])      # 0.1.0 has no take-over
+from_releases = pytest.mark.parametrize("release", ["this", releases.previous()])
 SOMEBODY = ["setpriv", "--reuid=54321", "--regid=54322", "--groups=54323"]
 
 
@@ -115,8 +115,7 @@ def test_with_every_port_and_feature(only_zabd, kind, release, way, certificates
             writer.wait_for_progress()
             writer.stop()
         assert [len(writer.sessions) for writer in writers] == [1] * len(writers)
-        if release != "0.2.0" or kind == "standalone":
-            assert [writer.connections for writer in writers] == connections
+        assert [writer.connections for writer in writers] == connections
         assert lost(writers, servers[0]) == []
 
 
@@ -143,9 +142,8 @@ def test_the_old_member_goes_on_if_the_new_one_cannot_join(only_zabd, release, w
             server.await_in_log("the running server goes on: this process did not start serving within 1000 ms")
             ensemble.await_all_in()
             assert server.address in listening(old.pid)
-            if release != "0.2.0":
-                assert link.receive().path == "/meanwhile"
-                link.result(Op.CREATE, wire.create("/after"))
+            assert link.receive().path == "/meanwhile"
+            link.result(Op.CREATE, wire.create("/after"))
 
 
 def test_a_broken_certificate_is_noticed_while_the_old_process_has_the_good_one(only_zabd, certificates, tmp_path):
@@ -186,25 +184,6 @@ def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_pat
                                           stderr=full)
         assert old.wait(SECONDS) == 0
         link.result(Op.CREATE, wire.create("/after"))
-
-
-@pytest.mark.older_release
-def test_a_server_of_0_2_0_that_waits_for_its_archive_is_killed(only_zabd, tmp_path):
-    program = Program(tmp_path, "0.2.0")
-    server = harness.zabd(tmp_path / "server", {**archiving(tmp_path / "archive"), "zabd.takeOverTimeoutMs": 1000})
-    server.use_program(program.path)
-    stall = Stall(server, "both")
-    with server:
-        writer = Steady("writer", [server])
-        stall.at(f"fsync {tmp_path}/archive")
-        stall.await_reached()
-        program.upgrade()
-        old, server.process = server.process, begin_by_signal(server)
-        assert old.wait(SECONDS) == -signal.SIGKILL
-        writer.wait_for_progress()
-        writer.stop()
-        stall.end()
-        assert len(writer.sessions) == 1 and lost([writer], server) == []
 
 
 # --- what listens ----------------------------------------------------------------------------------------------------

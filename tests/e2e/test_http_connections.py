@@ -150,9 +150,9 @@ def test_a_hot_restart_that_moves_the_port_closes_the_old_one(server):
     assert not harness.listens(server.pid, old_port)
 
 
-@pytest.mark.parametrize("release", releases.since("0.4.0"))
-def test_a_hot_restart_to_an_earlier_release_and_back(server, release):
-    for program in (releases.program_of(release), harness.zabd_binary()):
+@pytest.mark.previous_release
+def test_a_hot_restart_to_the_previous_release_and_back(server):
+    for program in (releases.program_of(releases.PREVIOUS), harness.zabd_binary()):
         with getting(server, "whoami") as idle:
             assert answer_on(idle).status == 200
             server.use_program(program)

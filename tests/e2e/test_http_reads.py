@@ -142,7 +142,7 @@ def test_a_stream_tells_what_its_member_has_missed(tmp_path):
             assert next(data for name, data in told if name == "node") == {"path": "/a", "type": "created"}
 
 
-@pytest.mark.parametrize("kind", [pytest.param("zookeeper", marks=needs_java), *releases.since("0.4.0")])
+@pytest.mark.parametrize("kind", [pytest.param("zookeeper", marks=needs_java), releases.previous()])
 def test_a_leader_of_another_kind_confirms_reads(tmp_path, kind):
     ensemble = Members(tmp_path, kinds={2: kind, 3: kind} if kind == "zookeeper" else None)
     for number in (2, 3) if kind != "zookeeper" else ():

@@ -7,7 +7,6 @@ import pytest
 from kazoo.client import KazooClient
 
 import mixed
-import releases
 import timings
 from admin import READER
 from admin_ensemble import AdminEnsemble
@@ -130,17 +129,11 @@ class MixedAdminEnsemble(AdminEnsemble, mixed.MixedEnsemble):
     pass
 
 
-@pytest.mark.parametrize("leader", [pytest.param(mixed.ZOOKEEPER, marks=pytest.mark.full),
-                                    pytest.param("0.3.0", marks=pytest.mark.older_release)])
-def test_a_czxid_counts_under_a_leader_that_knows_no_such_condition(tmp_path, path, leader):
-    if leader == mixed.ZOOKEEPER:
-        older = MixedAdminEnsemble(tmp_path, mixed.led_by(leader))
-    else:
-        older = MixedAdminEnsemble(tmp_path, dict.fromkeys((1, 2, 3), mixed.ZABD))
-        older[3].use_program(releases.program_of(leader))
-    with older:
-        older.make_lead(3)
-        check_czxid_conditions(older.admin(1), path)
+@pytest.mark.full
+def test_a_czxid_counts_under_a_leader_that_knows_no_such_condition(tmp_path, path):
+    with MixedAdminEnsemble(tmp_path, mixed.led_by(mixed.ZOOKEEPER)) as ensemble:
+        ensemble.make_lead(3)
+        check_czxid_conditions(ensemble.admin(1), path)
 
 
 def test_where_a_czxid_is_given_and_taken(member, path):

@@ -1,5 +1,6 @@
 """ClickHouse Keeper's operations, handshakes and feature flags, byte by byte."""
 
+import itertools
 import json
 
 import pytest
@@ -404,21 +405,6 @@ def test_the_flags_outlast_a_crash_of_all_while_members_are_still_down(tmp_path)
         assert [flags_of(ensemble[n]) for n in (1, 2, 4)] == [FLAGS] * 3
 
 
-@pytest.mark.older_release
-def test_stored_announcements_give_way_to_a_rollback(tmp_path):
-    with Ensemble(tmp_path, observers=2) as ensemble:
-        restart_only(ensemble, *ensemble.members)
-        change_program(ensemble, 1, releases.program_of("0.5.0"))
-        await_flags(ensemble, FLAGS)
-        ensemble.stop(4)    # it misses the rollback
-        change_program(ensemble, 5, releases.program_of("0.4.0"))
-        await_flags(ensemble, None)
-        for number in (5, 1, 2, 3):
-            ensemble.stop(number)
-        restart_only(ensemble, 2, 3, 4)
-        await_flags(ensemble, None)
-
-
 @pytest.mark.full
 def test_stored_announcements_give_way_to_zookeeper(tmp_path):
     with MixedEnsemble(tmp_path, dict.fromkeys((1, 2, 3), ZABD)) as ensemble:
@@ -431,47 +417,16 @@ def test_stored_announcements_give_way_to_zookeeper(tmp_path):
         await_flags(ensemble, None)
 
 
-@pytest.mark.older_release
-def test_a_leader_that_has_not_reported_refuses_a_write_by_itself(tmp_path, monkeypatch):
-    new, old = harness.zabd_binary(), releases.program_of("0.1.0")      # it sends no reports
-    monkeypatch.setenv("ZABD_BINARY", str(old))
+@pytest.mark.previous_release
+def test_the_flags_and_the_writes_outlast_a_rollback_and_an_upgrade(tmp_path):
     with Ensemble(tmp_path) as ensemble:
-        _, (follower, _) = ensemble.await_roles()
-        change_program(ensemble, follower, new)
-        with wire.open_session(ensemble[follower]) as link:
-            assert link.call(Op.CREATE_IF_NOT_EXISTS, wire.create("/a")).err == Err.UNIMPLEMENTED
-            assert link.call(Op.CREATE, wire.create("/a")).err == Err.OK
-        ensemble.await_converged()
-
-
-@pytest.mark.older_release
-def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, monkeypatch):
-    new, old = harness.zabd_binary(), releases.program_of("0.4.0")      # the last release without them
-    monkeypatch.setenv("ZABD_BINARY", str(old))
-    with Ensemble(tmp_path) as ensemble:
-        leader, (first, second) = ensemble.await_roles()
-        change_program(ensemble, first, new)
-        assert_writes_are_refused(ensemble[first])
-        change_program(ensemble, second, new)
-        ensemble.stop(leader)
-        ensemble.await_leader()
-        ensemble.launch(leader)
-        ensemble.await_all_in()
-        for number in (first, second):
-            assert flags_of(ensemble[number]) is None
-            ensemble[number].await_in_log(f"Keeper's operations are hidden .* server={leader} has not announced")
-            with wire.open_session(ensemble[number]) as link:
-                use_every_write(link, f"/top{number}")
-        with wire.open_session(ensemble[leader]) as link:       # the old release could not answer it
-            assert link.call(Op.MULTI, wire.multi([(Op.TRY_REMOVE, wire.delete("/x"))])).err == Err.MARSHALLING
-        ensemble.await_converged()
-
-        change_program(ensemble, leader, new)
-        await_flags(ensemble, FLAGS)
-        with wire.open_session(ensemble[first]) as link:
-            use_every_write(link, "/last")
-        change_program(ensemble, first, old)
-        await_flags(ensemble, None)
+        programs = (releases.program_of(releases.PREVIOUS), harness.zabd_binary())
+        for step, (program, changed) in enumerate(itertools.product(programs, ensemble.members)):
+            change_program(ensemble, changed, program)
+            await_flags(ensemble, FLAGS)
+            for number, member in ensemble.members.items():
+                with wire.open_session(member) as link:
+                    use_every_write(link, f"/top{step}-{number}")
         ensemble.await_converged()
 
 

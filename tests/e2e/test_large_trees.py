@@ -16,7 +16,6 @@ import pytest
 from kazoo.security import make_acl
 
 import harness
-import releases
 from admin import admin_server
 from admin_tree import Tree
 from backups import run
@@ -146,22 +145,13 @@ def test_an_unreadable_node_at_the_end_stops_a_command_before_its_first_write(se
     assert zk.get_children(base) == ["a"] and zk.exists(f"{base}/a").numChildren == 2001
 
 
-def walk_without_pages(server):
-    with server, client_of(server.address) as zk:
+@pytest.mark.full
+def test_a_flooded_node_of_zookeeper(tmp_path):
+    with harness.zookeeper(tmp_path / "server", heap="1g") as server, client_of(server.address) as zk:
         paths = plant(zk, "/a", FLOOD)
         assert ask(server.address, "ls", "-R", "/a").split() == sorted(paths)
         assert "3501 nodes moved" in ask(server.address, "mv", "/a", "/b", "--in-parts")
         assert json.loads(ask(server.address, "deleteall", "/b", "--json"))["deleted"] == 3501
-
-
-@pytest.mark.full
-def test_a_flooded_node_of_zookeeper(tmp_path):
-    walk_without_pages(harness.zookeeper(tmp_path / "server", heap="1g"))
-
-
-@pytest.mark.older_release
-def test_a_flooded_node_of_0_5_0(tmp_path):
-    walk_without_pages(harness.Server(tmp_path / "server", [str(releases.program_of("0.5.0"))], {}))
 
 
 def test_the_listing_that_breaks_the_connection_is_named(server, zk, base):

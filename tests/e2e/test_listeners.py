@@ -13,7 +13,7 @@ import wire
 from backups import zabd
 from bulk import in_multis
 from changing import CONFIG, ChangingEnsemble, as_observer, new_line
-from mixed import SUPER_AUTH, ZABD
+from mixed import SUPER_AUTH, ZABD, ZOOKEEPER
 from networks import own_network
 from secured import Certificates, context, secure_session, secure_settings, zabctl
 from status_judge import status
@@ -50,7 +50,7 @@ def drop_plain_port(server: harness.Server) -> None:
     server.config_file.write_text(re.sub(r"(?m)^clientPort.*\n", "", server.config_file.read_text()))
 
 
-@pytest.mark.parametrize("release", ["this", *releases.since("0.3.0")])
+@pytest.mark.parametrize("release", ["this", releases.previous()])
 def test_tls_only_has_no_other_port_through_hot_restarts(release, certificates, tmp_path):
     keys = secure_settings(certificates, secureClientPortAddress=harness.HOST)
     server, port = harness.zabd(tmp_path, keys), int(keys["secureClientPort"])
@@ -224,17 +224,13 @@ def test_a_member_moves_to_tls_by_its_line(certificates: Certificates, tmp_path:
         eventually(lambda: f"secureClientPort={port}\n" in member.config_file.read_text())
 
 
-@pytest.mark.older_release
-def test_no_line_gets_a_secure_port_beside_an_earlier_release(certificates: Certificates, tmp_path: pathlib.Path):
-    with ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates)) as ensemble:
-        old = ensemble.newcomer(2, starts=False)
-        ensemble[2].use_program(releases.program_of("0.3.0"))
-        ensemble.launch(2)
-        ensemble.await_all_in()
-        ensemble.zabctl("members", "add", old)
+@pytest.mark.full
+def test_no_line_gets_a_secure_port_beside_zookeeper(certificates: Certificates, tmp_path: pathlib.Path):
+    with ChangingEnsemble(tmp_path, {1: ZABD, 2: ZOOKEEPER, 3: ZABD}, **stores(certificates)) as ensemble:
+        ensemble.make_lead(3)
         line = with_ports(ensemble.lines()[1], ensemble[1].port, harness.free_port())
         assert ensemble.reconfig(joining=line) == Err.BAD_ARGUMENTS
-        ensemble[1].await_in_log("is ZooKeeper or an older version")
+        ensemble[3].await_in_log("is ZooKeeper.* Set secureClientPort in zoo.cfg")
 
 
 def test_members_that_serve_only_tls_are_added_and_replaced(certificates: Certificates, tmp_path: pathlib.Path):

@@ -13,7 +13,6 @@ import pytest
 
 import harness
 import mixed
-import releases
 import secured
 import wire
 from admin import admin_server
@@ -122,23 +121,6 @@ def test_a_large_session_ends_under_one_zxid_also_after_a_kill(tmp_path: pathlib
         ensemble.start()
         ensemble.await_converged()
         assert ensemble.tree(1) == before
-
-
-@pytest.mark.older_release
-@pytest.mark.parametrize("old_leads", (False, True))
-def test_a_large_session_ends_beside_a_member_of_0_2_0(tmp_path: pathlib.Path, old_leads: bool) -> None:
-    ensemble = Ensemble(tmp_path / "ensemble", config=SETTINGS)
-    old = 3 if old_leads else 1
-    ensemble[old].use_program(releases.program_of("0.2.0"))
-    with ensemble:
-        while (ensemble.await_all_in() == old) != old_leads:
-            ensemble.stop(leader := ensemble.leader())
-            ensemble.await_leader(other_than=leader)
-            ensemble.launch(leader)
-        end_large_session(ensemble, old, 5000)
-        ensemble.kill(old)
-        ensemble.launch(old)    # it reads the end from its log
-        ensemble.await_converged()
 
 
 @mixed.needs_java

@@ -5,7 +5,6 @@ import pathlib
 import pytest
 
 import harness
-import releases
 from changing import ChangingEnsemble, as_observer
 from mixed import ZABD
 
@@ -72,13 +71,9 @@ def test_a_next_leader_with_a_stale_file_reverses_nothing(tmp_path: pathlib.Path
         ensemble[2].await_in_log("removed server.4")
 
 
-@pytest.mark.parametrize("release", ["this", pytest.param("0.5.0", marks=pytest.mark.older_release)])
-def test_voters_that_cannot_tell_their_files_block_nothing(release: str, tmp_path: pathlib.Path) -> None:
+def test_voters_that_cannot_tell_their_files_block_nothing(tmp_path: pathlib.Path) -> None:
     ensemble = OwnFiles(tmp_path)
-    if release == "this":
-        ensemble[2].write_config(**{KEY: None})
-    else:
-        ensemble[2].use_program(releases.program_of(release))
+    ensemble[2].write_config(**{KEY: None})
     with ensemble:
         ensemble.await_mode(1, "leader")
         ensemble.stop(3)

@@ -23,7 +23,8 @@ from tally import Tally  # noqa: E402
 def project(tmp_path):
     """The runner, with scripts that do nothing."""
     shutil.copytree(sources.ROOT / "tests/runner", tmp_path / "tests/runner")
-    (tmp_path / "tests/releases/0.1.0").mkdir(parents=True)
+    with_programs(tmp_path / "tests/releases", {"build": ""})
+    (tmp_path / "tests/releases/0.6.0").mkdir()
     with_programs(tmp_path / "scripts", {"capacity": "echo 2 4096"}
                   | dict.fromkeys(("setup", "build", "format", "lint", "tidy"), ""))
     shutil.copy(sources.ROOT / "scripts/test", tmp_path / "scripts")
@@ -80,7 +81,7 @@ def test_the_parts_of_a_stage_run_each_test_once(project):
     code, lines = run(project, "--long", "packages")
     assert (code, lines[-1]) == (0, "7 passed, 0 failed, 0 skipped")
     assert run(project, "--list", "packages:2") == (0, ["packages:2"])
-    assert run(project, "packages:4")[0] == run(project, "package")[0] == run(project, "e2e")[0] == 2
+    assert run(project, "packages:5")[0] == run(project, "package")[0] == run(project, "e2e")[0] == 2
 
 
 @pytest.mark.parametrize("succeeded, output, counts", [

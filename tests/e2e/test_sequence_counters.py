@@ -11,7 +11,6 @@ from kazoo.exceptions import BadArgumentsError
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
 import harness
-import releases
 from admin import admin_server
 from http_sessions import LONG_SESSIONS, Owner, answer_on, children, refusal
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
@@ -120,14 +119,10 @@ def test_an_http_contender_does_not_replace_a_node_whose_acl_it_cannot_copy(tmp_
         assert zk.exists("/a") == before
 
 
-@pytest.mark.parametrize("kind", [pytest.param(ZOOKEEPER, marks=pytest.mark.full),
-                                  pytest.param("0.3.0", marks=pytest.mark.older_release)])
+@pytest.mark.full
 @pytest.mark.parametrize("other", [3, 1], ids=["leads", "follows"])
-def test_members_of_another_kind_agree_beyond_the_end(tmp_path, kind, other):
-    kinds = {1: ZABD, 2: ZABD, 3: ZABD, other: ZOOKEEPER if kind == ZOOKEEPER else ZABD}
-    ensemble = MixedEnsemble(tmp_path, kinds)
-    if kind != ZOOKEEPER:
-        ensemble[other].use_program(releases.program_of(kind))
+def test_zookeeper_agrees_beyond_the_end(tmp_path, other):
+    ensemble = MixedEnsemble(tmp_path, {1: ZABD, 2: ZABD, 3: ZABD, other: ZOOKEEPER})
     for member in ensemble.members.values():
         near_the_end(member, "/a", "/b", left=1)
     with ensemble:

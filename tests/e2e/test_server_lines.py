@@ -3,14 +3,12 @@
 import pytest
 
 import harness
-import releases
-import wire
 from backups import zabd
 from changing import ChangingEnsemble, new_line
 from ensemble import FAST_DETECTION, Ensemble
 from mixed import ZABD
 from networks import NamedEnsemble, OwnAddresses, TwoNetworks, ip, own_network
-from wire import Err, Mode, Op
+from wire import Err
 from writers import Writer, lost
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -128,29 +126,3 @@ def test_files_that_are_overruled_give_a_warning(tmp_path):
         ensemble[1].write_config(**dict([new_line(4).split("=")]))
         ensemble.launch(1)
         ensemble[1].await_in_log("warning the server lines of zoo.cfg are overruled")
-
-
-@pytest.mark.older_release
-def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path):
-    """It needs no port for others, and its archive goes on."""
-    archive = tmp_path / "archive"
-    archive.mkdir()
-    ensemble = Ensemble(tmp_path / "ensemble", voters=1, standaloneEnabled="false", config={
-        "server.1": "10.99.0.1:2888:3888", "zabd.archive.directory": archive, "zabd.archive.logIntervalMs": 50})
-    server = ensemble[1]
-    server.use_program(releases.program_of("0.2.0"))
-    with server, wire.RawConnection(server.host, server.port) as connection:
-        assert ensemble.mode(1) == "standalone"
-        session = connection.connect()
-        ensemble.eventually(lambda: archive.exists() and any(archive.rglob("*.base")), "no base")
-        connection.result(Op.CREATE, wire.create("/own", flags=Mode.EPHEMERAL))
-        server.use_program(harness.zabd_binary())
-        server.replace()
-        ensemble.await_mode(1, "leader")
-        with wire.open_session(server, session_id=session.session_id, password=session.password) as back:
-            back.result(Op.SET_DATA, wire.set_data("/own", b"kept"))
-        assert server.stop() == 0
-        harness.run(harness.zabd_binary(), "restore", "--from", archive, "--to", tmp_path / "restored")
-        server.use_program(releases.program_of("0.2.0"))
-        with wire.open_session(server.start()) as again:
-            assert again.result(Op.GET_DATA, wire.get_data("/own"))[0] == b"kept"

@@ -81,10 +81,10 @@ def test_rolling_restarts_shrink_an_ensemble_to_a_standalone_server_and_grow_it(
         assert {"/kept", "/alone"} <= set(ensemble.tree(3))
 
 
-@pytest.mark.older_release
+@pytest.mark.previous_release
 @pytest.mark.parametrize("reconfig", ["false", "true"])
-def test_0_3_0_starts_on_recorded_members(tmp_path: pathlib.Path, reconfig: str) -> None:
-    program = releases.program_of("0.3.0")
+def test_the_previous_release_starts_on_recorded_members(tmp_path: pathlib.Path, reconfig: str) -> None:
+    program = releases.program_of(releases.PREVIOUS)
     with Ensemble(tmp_path) as ensemble:
         create(ensemble[1], "/kept")
         for member in ensemble.members.values():

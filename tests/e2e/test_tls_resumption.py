@@ -125,15 +125,14 @@ def test_a_removed_member_gets_no_keys(certificates: Certificates, tmp_path: pat
         assert not new_ticket_holds()
 
 
-@pytest.mark.older_release
-def test_beside_a_member_of_0_3_0(certificates: Certificates, tmp_path: pathlib.Path) -> None:
+@pytest.mark.previous_release
+def test_tickets_are_shared_with_the_previous_release(certificates: Certificates, tmp_path: pathlib.Path) -> None:
     ensemble = with_tls(Ensemble(tmp_path / "ensemble"), certificates)
-    earlier = releases.program_of("0.3.0")
-    ensemble[3].use_program(earlier)
+    ensemble[3].use_program(releases.program_of(releases.PREVIOUS))
     with ensemble:
+        await_resumption(holders(ensemble[3], certificates, certificates.app), ensemble[1])
         clients = holders(ensemble[1], certificates, certificates.app)
-        await_resumption(clients, ensemble[2])
-        assert not any(client.resumes(ensemble[3]) for client in clients)
+        await_resumption(clients, ensemble[3])
         ensemble[3].use_program(harness.zabd_binary())
         ensemble[3].replace()
         ensemble.await_all_in()

@@ -215,11 +215,10 @@ def test_lock_and_kazoo_exclude_each_other(three: AdminEnsemble, zk: KazooClient
         assert "Curator and kazoo" in ask("lock", base, "--layout", "curator", "--", "true", code=FAILED).err
 
 
-@pytest.mark.full
+@pytest.mark.previous_release
 @pytest.mark.parametrize("command", ["lock", "elect"])
-def test_holders_of_two_releases_exclude_each_other(command: str, three: AdminEnsemble, base: str,
-                                                    tmp_path: pathlib.Path) -> None:
-    programs = [releases.packaged_programs("0.2.0", tmp_path) / "zabctl", binary()]
+def test_holders_of_two_releases_exclude_each_other(command: str, three: AdminEnsemble, base: str) -> None:
+    programs = [releases.program_of(releases.PREVIOUS).with_name("zabctl"), binary()]
     for order in (programs, programs[::-1]):
         first, second = ([program, "--server", three[1].address, command, base] for program in order)
         with subprocess.Popen([*first, "--", "sh", "-c", "echo held; read line"], stdin=subprocess.PIPE,

@@ -1,4 +1,4 @@
-"""A secured ensemble without `zabd init` and `zabd join`, as the manuals up to 0.5.0 describe it."""
+"""A secured ensemble without `zabd init` and `zabd join`."""
 
 from production import ARCHIVE, CONFIGURATION, DATA, FIRST, Site, host
 
@@ -44,9 +44,9 @@ zabctl create /app '' x509:CN=app:cdrwa
 """
 
 
-def set_up(site: Site, client_ports: str = ";;2281") -> None:
+def set_up(site: Site) -> None:
     site.type(f"zabd certificates . app {' '.join(map(host, FIRST))}; openssl rand -hex 16 >operator-token")
-    lines = "".join(f"server.{number}={host(number)}:2888:3888{client_ports}\n" for number in FIRST)
+    lines = "".join(f"server.{number}={host(number)}:2888:3888;;2281\n" for number in FIRST)
     for member in site.members:
         member.give("server.pem", site.home / f"{host(member.number)}.pem")
         for name in ("ca.pem", "app.pem", "operator-token", site.download.name):

@@ -1,4 +1,4 @@
-"""The package of 0.2.0 is upgraded on three machines, whose members have host names and TLS, under judged load."""
+"""The previous package is upgraded on three machines, whose members have host names and TLS, under judged load."""
 
 import contextlib
 import types
@@ -57,7 +57,7 @@ def srvr(number):
 
 @pytest.mark.long
 def test_three_members_are_upgraded_one_right_after_the_other(tmp_path):
-    authority, old = Authority(tmp_path, "authority"), releases.package_of("0.2.0", tmp_path)
+    authority, old = Authority(tmp_path, "authority"), releases.package_of(releases.PREVIOUS)
     with contextlib.ExitStack() as stack:
         machines = {number: boot(stack, number, authority, old) for number in NUMBERS}
         stack.enter_context(containers.network())
@@ -72,7 +72,7 @@ def test_three_members_are_upgraded_one_right_after_the_other(tmp_path):
                 before = main_process(machine)
                 printed = machine.install(package("zabd"), options=KEEP_CONFIGURATION)
                 assert "Mode: " in srvr(number) and "zabd: " not in printed, printed
-                assert main_process(machine) != before and "0.2.0" not in srvr(number)
+                assert main_process(machine) != before and releases.PREVIOUS not in srvr(number)
                 assert machine.run("systemctl show --property NRestarts --value zabd").strip() == "0"
             load.await_answers()
 

@@ -1,4 +1,4 @@
-"""A production ensemble of the last packaged release is upgraded, rolled back by the manual, and upgraded again."""
+"""A production ensemble of the previous release is upgraded, rolled back by the manual, and upgraded again."""
 
 import pytest
 
@@ -9,20 +9,18 @@ from debian_tree import package
 from manual import block
 from production import as_app, check_service, lasting_session
 
-OLD = "0.2.0"
-
 
 @pytest.mark.long
 @pytest.mark.production
-def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path, tmp_path_factory):
-    old = releases.package_of(OLD, tmp_path_factory.mktemp(OLD))
+def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
+    old = releases.package_of(releases.PREVIOUS)
     with production.site(tmp_path, old, package("zabd")) as site:
         def upgrade():
             for member in site.members:
                 assert "zabd: " not in member.machine.install(package("zabd"))
             site.await_all()
 
-        by_hand.set_up(site, client_ports="")
+        by_hand.set_up(site)
         with lasting_session(site):
             upgrade()
             site[1].type(f"{as_app(site[1])} create /app/kept precious")
@@ -30,7 +28,7 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path, tmp_path
             for member in site.members:
                 member.type("mkdir earlier; mv zabd_*.deb earlier")
                 member.type(block("upgrading.md#rollback-or-downgrade"))
-                assert OLD in member.type(f"/proc/{member.service('MainPID')}/exe --version")
+                assert releases.PREVIOUS in member.type(f"/proc/{member.service('MainPID')}/exe --version")
                 check_service(site)
                 assert "SIGKILL" not in member.log()
             upgrade()

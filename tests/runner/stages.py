@@ -49,13 +49,16 @@ def divided(count: int, tests: Tests) -> list[Part]:
     return [[dataclasses.replace(tests, part=(number, count))] for number in range(1, count + 1)]
 
 
-def servers_of(*releases: str) -> Part:
+def build_of_release(command: str) -> Prepare:
     """Without a release's commit (exit code 3), the tests that need it are skipped."""
-    return [Prepare(f"CXX=clang++-19 tests/releases/build {release} || (($? == 3))") for release in releases]
+    return Prepare(f"{command} || (($? == 3))")
 
 
-*OLDER, PREVIOUS = sorted((path.name for path in pathlib.Path(__file__).parents[1].glob("releases/[0-9]*")),
-                          key=lambda name: [int(number) for number in name.split(".")])
+PREVIOUS = max((path.name for path in pathlib.Path(__file__).parents[1].glob("releases/[0-9]*")),
+               key=lambda name: [int(number) for number in name.split(".")])
+REFUSED = "0.5.0"       # the last release that members refuse
+PREVIOUS_SERVERS = [build_of_release(f"CXX=clang++-19 tests/releases/build {one}") for one in (PREVIOUS, REFUSED)]
+PREVIOUS_PACKAGE = [build_of_release(f"tests/releases/build --package {PREVIOUS}")]
 NOTHING = "build.ninja"     # as a target: only configures
 IO_THREADS = {"ZABD_TEST_IO_THREADS": "4"}
 
@@ -77,7 +80,7 @@ FULL = [
     stage("zookeeper", "beside ZooKeeper 3.8 and 3.9, their clients, ClickHouse, S3, nginx and Prometheus", "full",
           [Tests("zookeeper", "e2e-tests tests/bench/all", per_processor=3)]),
     stage("previous-release", f"upgrades, hot restarts and mixed ensembles with {PREVIOUS}", "full",
-          [*servers_of(PREVIOUS), Tests("previous-release", per_processor=2)]),
+          [*PREVIOUS_SERVERS, Tests("previous-release", per_processor=2)]),
     stage("library", "the build, and users' programs with the installed libraries; their reference", "full",
           [Tests("library"), Check("scripts/reference")]),
     stage("manual", "the manual's commands and procedures", "full", [Tests("manual")]),
@@ -119,12 +122,10 @@ LONG = [
           [Check("scripts/bench timings")]),
     stage("zookeeper-3.9", "all mixed ensembles and conversions beside ZooKeeper 3.9", "full",
           *divided(2, Tests("zookeeper-3.9-long", per_processor=2))),
-    stage("releases", "upgrades, hot restarts and mixed ensembles with the older releases", "full",
-          servers_of(*OLDER), [Tests("releases-long", per_processor=2)]),
     stage("applications", "SolrCloud and Apache Flink, while zabd loses its leader and restarts", "all",
           [Tests("applications-long")]),
     stage("packages", "upgrades under systemd, the Dockerfile, and the packages for ARM", "all",
-          *divided(3, Tests("packages-long", NOTHING))),
+          PREVIOUS_PACKAGE, *divided(3, Tests("packages-long", NOTHING))),
     stage("profiled", "the packages as they are shipped: built twice with the same result, and tested", "full",
           *([Prepare(f"rm -rf build/packages-{name} && scripts/package --output build/packages-{name}")]
             for name in ("first", "second")),
@@ -132,7 +133,8 @@ LONG = [
            Check("cmp build/packages-{first,second}/zabd-*.tar.gz"),
            Tests("install image", NOTHING, environment={"ZABD_DEBS": "build/packages-first"})]),
     stage("production", "docs/production.md on machines with systemd, and the manual's procedures there", "all",
-          [Prepare("scripts/package --quick --output build/packages-quick")], [Tests("production-long", NOTHING)]),
+          PREVIOUS_PACKAGE, [Prepare("scripts/package --quick --output build/packages-quick")],
+          [Tests("production-long", NOTHING)]),
     stage("debian-12", "README's first commands in a minimal system, with the last commit", "full",
           [Check("tests/fresh_machine bookworm")]),
     stage("debian-13", "the same, and then scripts/test and scripts/package", "full",
