@@ -223,14 +223,6 @@ spec:
                   done
                   return 1
               }
-              awaits_old_pods() {
-                  local other refusing='zabd-0\.[1-4]\.|Mode: standalone'
-                  for ((other = 0; other < FIXED && FIXED <= ORDINAL; other++)); do
-                      if [[ $(echo srvr | timeout 2 nc "$(voter $other)" 2181 2>/dev/null) =~ $refusing ]]; then return; fi
-                  done
-                  return 1
-              }
-              needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }
               query_alias() {
                   local label query
                   printf -v query '\\x%02x' $((RANDOM % 256)) $((RANDOM % 256)) 1 0 0 1 0 0 0 0 0 0
@@ -255,18 +247,7 @@ spec:
                   done </etc/resolv.conf
                   return 1
               }
-              earlier_sizes() {
-                  local count kind
-                  for count in {1..15}; do
-                      for kind; do
-                          if resolves "$RELEASE-$kind-$count.$POD_NAMESPACE.svc"; then echo "$count" && break; fi
-                      done
-                  done
-              }
-              read_size() {
-                  read_published_size && size=${published:-$(earlier_sizes size voters)} && [[ $size =~ ^[1-9][0-9]?$ ]]
-              }
-              fixed_size() { read_published_size && [[ -z $published || $1 == 1 ]] && earlier_sizes voters | tail -n 1; }
+              read_size() { read_published_size && size=$published && [[ $size =~ ^[1-9][0-9]?$ ]]; }
               readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
               readonly undeleted_port=2890
               readonly new_file=/data/.new-member new_port=2891
@@ -381,7 +362,6 @@ spec:
                   else
                       lines_with_own "$voters"
                   fi
-                  if awaits_old_pods; then echo clientPortAddress=127.0.0.1; fi
               }
               readonly leaving_port=2889 dns_cache_seconds_max=60 observer_patience_seconds=45
               is_uninstalled() {
@@ -419,14 +399,12 @@ spec:
                   kill "$announcer" 2>/dev/null
                   return 1
               }
+              needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }
               voter_may_leave() {
-                  local voters fixed
+                  local voters
                   mapfile -t voters < <(recorded_voters)
-                  fixed=$(fixed_size $(($1 < dns_cache_seconds_max)))
                   if is_surplus; then
                       awaited=" its removal from the ensemble"
-                  elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then
-                      awaited=" the $fixed voters of the earlier chart, which cannot start with others"
                   elif ((${#voters[@]} == 2 && ORDINAL > 0 && $1 < dns_cache_seconds_max)); then
                       awaited=" DNS to confirm the number of replicas"
                   else
@@ -490,8 +468,7 @@ spec:
               }
               restart_if_lines_are_outdated() {
                   local before=$lines
-                  if has_joined && [[ $lines != *clientPortAddress* ]]; then return; fi
-                  if ! read_lines || [[ $lines == "$before" ]]; then return; fi
+                  if has_joined || ! read_lines || [[ $lines == "$before" ]]; then return; fi
                   log info "restarting the server, because the ensemble that it is to join has changed"
                   stop_server
                   start_server
@@ -504,11 +481,11 @@ spec:
               if has_joined; then unmark_as_new; fi
               announce_if_new
               await "the Service $RELEASE-size to appear in DNS" read_lines
-              if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
+              announce_undeleted
               write_wanted_members &
               start_server
               for ((round = 1; ; round++)); do
-                  if [[ -n $deleted ]] || { [[ -n ${RETIRES:-} ]] && ! votes; }; then break; fi
+                  if [[ -n $deleted ]]; then break; fi
                   runs || { wait "$server"; exit; }
                   forget_inherited_members
                   if has_joined; then unmark_as_new; fi
@@ -518,7 +495,6 @@ spec:
               kill "$undeleted_announcer" 2>/dev/null
               stop_announcing_new
               while await_turn "$server"; stop_server; must_return; do start_server; done
-              [[ -n $deleted ]] || exit 0
               exit "$exit_code"
           env:
             - name: POD_NAME
@@ -615,26 +591,7 @@ spec:
                       done
                       return 1
                   }
-                  awaits_old_pods() {
-                      local other refusing='zabd-0\.[1-4]\.|Mode: standalone'
-                      for ((other = 0; other < FIXED && FIXED <= ORDINAL; other++)); do
-                          if [[ $(echo srvr | timeout 2 nc "$(voter $other)" 2181 2>/dev/null) =~ $refusing ]]; then return; fi
-                      done
-                      return 1
-                  }
-                  needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }
                   readonly served_file=/data/served-in-revision
-                  serving_others() {
-                      local other
-                      for ((other = 0; other < VOTERS; other++)); do
-                          if ((other != ORDINAL)); then { serves "$(voter $other)" && echo; } & fi
-                      done | wc -l
-                  }
-                  unguarded_is_next() {
-                      local addresses
-                      read -ra addresses <<<"$UNGUARDED"
-                      ((ORDINAL > 0)) && [[ ${addresses[ORDINAL - 1]:--} != - ]] && serves "${addresses[ORDINAL - 1]}"
-                  }
                   awaits_revival() { [[ -n $REVIVED ]] && ! grep -qsx "$REVIVED" $served_file; }
                   lacks_vote() {
                       grep -qs '^server\.' /data/zabd/members &&
@@ -642,15 +599,14 @@ spec:
                   }
                   if awaits_revival && has_had_leader "$POD_NAME"; then echo "$REVIVED" >$served_file; fi
                   if serves "$POD_NAME"; then
-                      if lacks_vote && ! awaits_old_pods; then
+                      if lacks_vote; then
                           echo "this member serves, but has no vote"
                           exit 1
                       fi
-                      ! unguarded_is_next || (($(serving_others) >= $(needed_of "$VOTERS")))
                   elif ((ORDINAL > 0)) && { awaits_revival || lacks_vote; }; then
-                      ! serving_voter || awaits_old_pods
+                      ! serving_voter
                   else
-                      awaits_old_pods
+                      exit 1
                   fi
             periodSeconds: 2
             timeoutSeconds: 5

@@ -6,7 +6,6 @@ import itertools
 import pathlib
 import re
 import subprocess
-import tarfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -67,6 +66,10 @@ class Release:
             return [pod for pod in self.running() if "Mode: leader" in pod.execute("zkServer.sh", "status").stdout]
         return eventually(leaders, self.cluster.logs)[0]
 
+    def runs_0_6_0(self) -> set[bool]:
+        """One answer if all members agree."""
+        return {"zabd-0.6.0" in harness.four_letter_word(2181, "srvr", pod.address) for pod in self.running()}
+
     def await_that(self, holds: Callable[[], object]) -> None:
         eventually(holds, self.cluster.logs)
 
@@ -116,8 +119,6 @@ class Release:
         """Until just that many servers run, and each serves and knows them all as the voters."""
         def voters(pod: Pod) -> list[int]:
             lines = pod.execute("cat", "/data/zabd/members").stdout
-            if "server." not in lines and "standalone" in pod.execute("zkServer.sh", "status").stdout:
-                return [1]
             return sorted(map(int, re.findall(r"server\.(\d+)=.*:participant", lines))) if pod.serves() else []
 
         def is_done() -> bool:
@@ -167,16 +168,15 @@ class Release:
 def new_release(cluster: Kubernetes) -> Iterator[Release]:
     """For a fixture. It is not installed yet."""
     yield Release(cluster, f"zk{next(RELEASE_NUMBERS)}")
-    cluster.run("kubectl", "delete", "statefulsets,jobs,services,pods", "--all", "--wait=false")
+    cluster.run("kubectl", "delete", "statefulsets,services,pods", "--all", "--wait=false")
     for pod in cluster.pods.values():
         pod.kill()
     eventually(lambda: not cluster.get("/api/v1/pods")["items"], cluster.logs)
     cluster.pods.clear()
 
 
-def earlier_chart(cluster: Kubernetes, version: str, directory: pathlib.Path, *programs: pathlib.Path) -> pathlib.Path:
-    """Unpacks it. From now on its image can be pulled, with these programs."""
-    with tarfile.open(releases.ROOT / version / "deploy.tar.xz") as archive:
-        archive.extractall(directory)
-    cluster.network.add_image(f"zabd:{version}", *programs, *directory.glob("deploy/container/*"))
+def previous_chart(cluster: Kubernetes, directory: pathlib.Path) -> pathlib.Path:
+    """Unpacks the chart of 0.6.0. From now on its image can be pulled."""
+    releases.unpack(releases.ROOT / "0.6.0/deploy.tar.xz", directory)
+    cluster.network.add_image("zabd:0.6.0", releases.program_of("0.6.0"), *directory.glob("deploy/container/*"))
     return directory / "deploy/kubernetes/helm/zabd"

@@ -39,7 +39,7 @@ TOKEN = "token-of-the-tests"
 API_PORT = 6443
 CONTROLLERS = ("statefulset-controller", "disruption-controller", "endpointslice-controller",
                "persistentvolume-binder-controller", "node-lifecycle-controller", "garbage-collector-controller",
-               "persistentvolumeclaim-protection-controller", "job-controller")
+               "persistentvolumeclaim-protection-controller")
 NODES = 3
 VOLUMES = 200
 KUBECONFIG = {

@@ -127,10 +127,6 @@ class Names:
         self._thread.join()
         self._socket.close()
 
-    def keep_answer(self, name: str, seconds: float) -> None:
-        """As a cache that has just fetched it."""
-        self._cache[name] = time.monotonic() + seconds, self.records.get(name, [])
-
     def _serve(self) -> None:
         question, client = self._socket.recvfrom(512)
         while question:
@@ -173,7 +169,6 @@ class Network:
         self._numbers = itertools.count(2)
         self._names = Names(cache_seconds)
         self.names = self._names.records
-        self.keep_answer = self._names.keep_answer
         self.directory = directory
         self.names["kubernetes.default.svc.cluster.local"] = [CLUSTER_IP]
         self.pods: list["Pod"] = []
@@ -429,7 +424,7 @@ class Pod:
         if exit_code == 0 and self._later_containers:
             self._container = self._later_containers.pop(0)
             self._start_time = 0
-        elif (policy := self._spec.get("restartPolicy")) == "Never" or (policy == "OnFailure" and exit_code == 0):
+        elif self._spec.get("restartPolicy") == "Never":
             self.exit_code = exit_code
         else:
             self.restarts += 1
@@ -438,7 +433,7 @@ class Pod:
             probe.reset()
 
     def _probe(self, probes: dict[str, "Probe"]) -> None:
-        if "startup" in probes and not self.started:
+        if not self.started:
             self.started = probes["startup"].due() and probes["startup"].succeeds()
             if probes["startup"].failed():
                 self._kill_container()
@@ -446,7 +441,7 @@ class Pod:
         if probes["readiness"].due():
             ready = probes["readiness"].succeeds() or (self.ready and not probes["readiness"].failed())
             self.ready = ready and not self.gone
-        if (liveness := probes.get("liveness")) and liveness.due() and not liveness.succeeds() and liveness.failed():
+        if probes["liveness"].due() and not probes["liveness"].succeeds() and probes["liveness"].failed():
             self._kill_container()
 
 

@@ -83,6 +83,14 @@ def test_null_clears_a_value() -> None:
     assert render(dict.fromkeys(("config", "pod", "extraEnv")), "--is-upgrade") == render({}, "--is-upgrade")
 
 
+def test_values_that_the_first_chart_lacked_may_be_missing() -> None:
+    """As in a release that has been upgraded with --reuse-values ever since."""
+    first = {"replicas", "minReadySeconds", "image", "config", "storage", "resources", "tls", "service", "metrics",
+             "networkPolicy", "pod"}
+    later = yaml.safe_load((CHART / "values.yaml").read_text()).keys() - first
+    assert render(dict.fromkeys(later), "--is-upgrade") == render({}, "--is-upgrade")
+
+
 def test_no_ids_are_set_on_openshift() -> None:
     text = render({}, "--is-upgrade", "--api-versions", "security.openshift.io/v1")
     assert "runAsNonRoot: true" in text and not re.search("(runAsUser|runAsGroup|fsGroup):", text)

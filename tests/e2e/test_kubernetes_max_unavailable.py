@@ -5,8 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-import releases
-from chart_release import NEW, Release, earlier_chart, new_release
+from chart_release import NEW, Release, new_release, previous_chart
 from control_plane import Kubernetes, control_plane
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
@@ -25,7 +24,7 @@ def release(cluster: Kubernetes) -> Iterator[Release]:
 
 @pytest.fixture(scope="module")
 def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    return earlier_chart(cluster, "0.4.0", tmp_path_factory.mktemp("0.4.0"), releases.program_of("0.4.0"))
+    return previous_chart(cluster, tmp_path_factory.mktemp("0.6.0"))
 
 
 @pytest.mark.timed
@@ -68,7 +67,7 @@ def test_one_observer_always_serves(release: Release) -> None:
 
 
 @pytest.mark.parametrize("before, after", [(1, 3), (5, 1)])
-def test_a_release_of_0_4_0_is_scaled(release: Release, old_chart: pathlib.Path, before: int, after: int) -> None:
+def test_a_release_of_0_6_0_is_scaled(release: Release, old_chart: pathlib.Path, before: int, after: int) -> None:
     release.start(f"replicas={before}", old_chart)
     with release.nothing_lost():
         release.scale(after)

@@ -10,6 +10,7 @@ import pytest
 import harness
 import namespaces
 import pods
+import releases
 from control_plane import need, render
 from pods import Network, clients_at_work
 from stateful_sets import StatefulSet
@@ -103,6 +104,26 @@ def test_copied_volumes_form_their_own_ensemble_in_another_namespace(network: Ne
         ensemble.await_ready(*ensemble.numbers)
         assert ensemble.pods[0].execute("zabctl", "create", "/before/own").returncode == 0, ensemble.logs()
     assert copy.pods[0].execute("zabctl", "config").stdout.count(".copy.svc") == 3
+
+
+def test_volumes_of_a_chart_with_fixed_members_keep_their_voters(network: Network, tmp_path: pathlib.Path) -> None:
+    """Only their zoo.cfg names the voters. Alone, the first might lack writes that the other two have."""
+    need("helm")
+    alone = StatefulSet(network, tmp_path, manifests=pods.manifests(render({"replicas": 1})))
+    for number in range(3):
+        volume = alone.volume(number)
+        releases.unpack(releases.ROOT / "0.2.0/member.tar.xz", volume)
+        (volume / "myid").write_text(f"{number + 1}\n")
+        (volume / "zoo.cfg").write_text("".join(
+            f"server.{other + 1}=zabd-{other}.zabd-members.default.svc:2888:3888;2181\n" for other in range(3)))
+        harness.run("chown", "-R", "1000", str(volume))
+    alone.create(0)
+    alone.pods[0].await_log("not heard: server=2 server=3")
+    assert not alone.pods[0].serves()
+    others = StatefulSet(network, tmp_path)
+    others.create(1, 2)
+    others.await_ready(1, 2)
+    alone.await_ready(0)
 
 
 def test_an_outdated_size_does_not_undo_a_newer_one(network: Network, tmp_path: pathlib.Path) -> None:

@@ -5,15 +5,11 @@ from collections.abc import Iterator
 
 import pytest
 
-import harness
-import releases
-from chart_release import NEW, REPLICAS_MAX, STANDS_SECONDS, WAITS, Release, earlier_chart, new_release
+from chart_release import NEW, REPLICAS_MAX, WAITS, Release, new_release, previous_chart
 from control_plane import Kubernetes, control_plane, render
-from waiting import SECONDS, eventually, throughout
+from waiting import throughout
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
-
-DNS_CACHE_SECONDS_MAX = 60      # as in the chart
 
 
 @pytest.fixture(scope="module")
@@ -29,12 +25,7 @@ def release(cluster: Kubernetes) -> Iterator[Release]:
 
 @pytest.fixture(scope="module")
 def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    return earlier_chart(cluster, "0.4.0", tmp_path_factory.mktemp("0.4.0"), releases.program_of("0.4.0"))
-
-
-@pytest.fixture(scope="module")
-def chart_0_5_0(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    return earlier_chart(cluster, "0.5.0", tmp_path_factory.mktemp("0.5.0"), releases.program_of("0.5.0"))
+    return previous_chart(cluster, tmp_path_factory.mktemp("0.6.0"))
 
 
 def first_members(release: Release) -> str:
@@ -219,15 +210,14 @@ def test_a_refused_upgrade_removes_no_voter(release: Release) -> None:
     release.await_size(3)
 
 
-# --- from 0.5.0 ---
+# --- from 0.6.0 ---
 
 
-def test_applied_manifests_scale_without_pruning(release: Release, chart_0_5_0: pathlib.Path,
-                                                 tmp_path: pathlib.Path) -> None:
+def test_applied_manifests_scale_without_pruning(release: Release, old_chart: pathlib.Path, tmp_path: pathlib.Path) -> None:
     def apply(text: str) -> None:
         (tmp_path / "zabd.yaml").write_text(text)
         release.cluster.run("kubectl", "apply", "--filename", tmp_path / "zabd.yaml")
-    apply(release.cluster.run("helm", "template", release.name, chart_0_5_0, "--set", "replicas=1,minReadySeconds=1"))
+    apply(release.cluster.run("helm", "template", release.name, old_chart, "--set", "replicas=1,minReadySeconds=1"))
     release.await_size(1)
     apply(render({}, "--is-upgrade", "--show-only", "templates/check.yaml", release=release.name))
     release.cluster.run("kubectl", "wait", f"pod/{release.name}-check", "--for=jsonpath={.status.phase}=Succeeded")
@@ -237,98 +227,13 @@ def test_applied_manifests_scale_without_pruning(release: Release, chart_0_5_0: 
             release.await_size(size)
 
 
-def test_a_release_of_0_5_0_shrinks_with_its_upgrade_and_rolls_back(release: Release,
-                                                                    chart_0_5_0: pathlib.Path) -> None:
-    release.start(chart=chart_0_5_0)
-    with pytest.raises(AssertionError, match="pods of an earlier chart cannot pause"):
-        release.upgrade("paused=true")
-    with release.nothing_lost():
-        release.scale(1)
-        release.cluster.run("helm", "rollback", release.name)
-        release.await_size(3)
-
-
-def test_an_upgrade_mends_what_a_failed_one_of_0_5_0_has_left(release: Release, chart_0_5_0: pathlib.Path) -> None:
-    release.start(chart=chart_0_5_0)
-    upgrade = ("helm", "upgrade", release.name, chart_0_5_0, "--reuse-values", "--no-hooks", "--set")
-    with pytest.raises(AssertionError, match="UPGRADE FAILED"):
-        release.cluster.run(*upgrade, "replicas=1", "--wait", "--timeout", "500ms")
-    release.await_size(1)
-    release.cluster.run(*upgrade, "replicas=3")
-    with release.nothing_lost():
-        release.scale(3)
-    release.scale(3)
-    assert "-size-" not in release.cluster.run("kubectl", "get", "services")
-
-
-# --- from 0.4.0 ---
-
-
-@pytest.mark.parametrize("before, after", [(1, 3), (3, 5), (5, 3), (3, 1)])
-def test_a_release_of_0_4_0_changes_its_chart_and_size_at_once(release: Release, old_chart: pathlib.Path, before: int,
-                                                               after: int) -> None:
-    old = release.start(f"replicas={before}", old_chart)
-    assert "zabd-0.4.0" in harness.four_letter_word(2181, "srvr", old[0].address)
-    with release.nothing_lost():
-        release.scale(after)
-        release.scale(before)
-
-
-@pytest.mark.parametrize("before, after, finished", [(3, 3, True), (3, 5, True), (1, 3, True), (3, 1, False)])
-def test_a_rollback_to_0_4_0(release: Release, old_chart: pathlib.Path, before: int, after: int,
-                             finished: bool) -> None:
+@pytest.mark.parametrize("before, after", [(3, 1), (1, 3)])
+def test_a_release_of_0_6_0_is_scaled_with_its_upgrade_and_rolls_back(release: Release, old_chart: pathlib.Path,
+                                                                      before: int, after: int) -> None:
     release.start(f"replicas={before}", old_chart)
     with release.nothing_lost():
-        release.upgrade(f"replicas={after}")
-        if finished:
-            release.await_size(after)
+        release.scale(after)
+        assert release.runs_0_6_0() == {False}
         release.cluster.run("helm", "rollback", release.name)
         release.await_size(before)
-    assert all("zabd-0.4.0" in harness.four_letter_word(2181, "srvr", pod.address) for pod in release.running())
-    release.scale(after)
-
-
-def test_a_rollback_to_fewer_members_of_0_4_0_while_dns_has_the_later_size(release: Release,
-                                                                           old_chart: pathlib.Path) -> None:
-    """All pods are deleted at once, and none knows that it is surplus. The first could not start again."""
-    release.start("replicas=1", old_chart)
-    with release.nothing_lost():
-        release.scale(3)
-        members = release.running()
-        release.cluster.network.keep_answer(f"{release.name}-size.default.svc.cluster.local", seconds=30)
-        release.cluster.run("helm", "rollback", release.name)
-        release.await_that(lambda: all(pod.deleted for pod in members))
-        throughout(STANDS_SECONDS, lambda: all(pod.runs() for pod in members), release.cluster.logs)
-        release.await_size(1)
-
-
-def test_a_left_over_service_of_0_4_0_holds_a_deleted_pod_only_until_dns_caches_expire(release: Release) -> None:
-    leaving = release.start()[2]
-    left_over = f"{release.name}-voters-1"
-    release.cluster.run("kubectl", "create", "service", "clusterip", left_over, "--tcp=2181")
-    release.await_that(lambda: f"{left_over}.default.svc.cluster.local" in release.cluster.network.names)
-    with release.nothing_lost():
-        release.cluster.run("kubectl", "delete", "pod", leaving.name, "--wait=false")
-        leaving.await_log("waiting for the 1 voters of the earlier chart")
-        eventually(lambda: leaving.gone, release.cluster.logs, timeout=DNS_CACHE_SECONDS_MAX + SECONDS)
-        release.await_size(3)
-
-
-def test_a_rollback_to_more_members_of_0_4_0_leaves_the_ensemble_serving(release: Release,
-                                                                         old_chart: pathlib.Path) -> None:
-    release.start(chart=old_chart)
-    with release.nothing_lost():
-        release.scale(1)
-        release.cluster.run("helm", "rollback", release.name)
-        release.await_that(lambda: all("the members have changed" in release[n].log_text() for n in (1, 2)))
-        release.check_only_these_serve(release[0])
-        release.scale(3)
-
-
-def test_the_image_of_0_4_0_runs_but_does_not_scale(release: Release, old_chart: pathlib.Path) -> None:
-    release.start("image.tag=0.4.0", old_chart)
-    with release.nothing_lost():
-        with release.check_fails("raise image.tag too"):
-            release.upgrade("replicas=5")
-        release.upgrade(NEW)
-        release.await_size(3)
+        assert release.runs_0_6_0() == {True}

@@ -4,18 +4,16 @@ import json
 import pathlib
 import signal
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
-import harness
 import pods
-import releases
 import timings
 import wire
-from chart_release import NEW, WAITS, Release, earlier_chart, new_release
+from chart_release import NEW, WAITS, Release, new_release, previous_chart
 from control_plane import CHART, Kubernetes, control_plane
 from pods import Member
-from waiting import throughout
 from wire import Op
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
@@ -36,8 +34,7 @@ def release(cluster: Kubernetes) -> Iterator[Release]:
 
 @pytest.fixture(scope="module")
 def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    directory = tmp_path_factory.mktemp("0.2.0")
-    return earlier_chart(cluster, "0.2.0", directory, *releases.packaged_programs("0.2.0", directory).glob("zab*"))
+    return previous_chart(cluster, tmp_path_factory.mktemp("0.6.0"))
 
 
 # --- members that are down ---
@@ -176,10 +173,9 @@ def test_a_rollback_mends_a_bad_value(release: Release, seed: int) -> None:
     assert not old[0].deleted and not old[1].deleted
 
 
-@pytest.mark.parametrize("replicas, of_0_2_0", [(3, False), (5, False), (3, True)])
-def test_an_upgrade_mends_an_installation_that_never_started(release: Release, old_chart: pathlib.Path, replicas: int,
-                                                             of_0_2_0: bool) -> None:
-    release.install(f"replicas={replicas},image.tag=none", old_chart if of_0_2_0 else CHART)
+@pytest.mark.parametrize("replicas", [3, 5])
+def test_an_upgrade_mends_an_installation_that_never_started(release: Release, replicas: int) -> None:
+    release.install(f"replicas={replicas},image.tag=none")
     release.await_that(lambda: len(release.running()) == replicas)
     release.upgrade("image.tag=")
     release.await_rollout()
@@ -190,53 +186,43 @@ def test_an_upgrade_mends_an_installation_that_never_started(release: Release, o
     release.await_that(lambda: not last.ready)      # once it has served, its probe tells the truth
 
 
-# --- from 0.2.0 ---
-
-
-@pytest.mark.timed
-def test_a_release_of_0_2_0_is_upgraded_when_all_members_serve(release: Release, old_chart: pathlib.Path,
-                                                               seed: int) -> None:
-    old = release.start("config.maxClientCnxns=77,storage.logSize=1Gi", old_chart)
-    assert "zabd-0.2.0" in harness.four_letter_word(2181, "srvr", old[0].address)
-    plain = ("helm", "upgrade", release.name, CHART)
-    with release.quorum_kept(seed):
-        release.break_down(0)
-        with release.check_fails(f"upgrade again when {release.name}-0 serves"):
-            release.cluster.run(*plain)
-        old[0].mend()
-        release.await_that(old[0].serves)
-        with pytest.raises(AssertionError, match="replicas cannot change while pods of chart 0.2.0 run"):
-            release.upgrade("replicas=2")
-        assert not any(pod.deleted for pod in old)
-        release.cluster.run(*plain)
-        release.await_rollout()
-    for pod in release.running():
-        assert "zabd-0.2.0" not in harness.four_letter_word(2181, "srvr", pod.address)
-        assert "maxClientCnxns=77" in pod.execute("cat", "/data/zoo.cfg").stdout
-
-
-@pytest.mark.timed
-def test_a_member_of_0_2_0_goes_down_in_the_middle(release: Release, old_chart: pathlib.Path, seed: int) -> None:
-    """The old pods cannot wait, so the new one is not ready. With --reuse-values, the new values are missing."""
-    old = release.start("minReadySeconds=8", old_chart)
-    with release.quorum_kept(seed):
-        release.upgrade(NEW)
-        release.await_that(lambda: release[2] is not old[2] and release[2].ready)
-        release.break_down(0)
-        throughout(8, lambda: not old[1].deleted, release.cluster.logs)
-        release.check_only_these_serve(old[1], release[2])
-        assert not old[1].deleted
-        old[0].mend()
-        release.await_rollout()
-    release.break_down(0)
-    throughout(6, lambda: release[1].ready and release[2].ready, release.cluster.logs)      # two probes could fail
-
-
 def test_files_on_the_volumes_do_not_fail_the_check(release: Release) -> None:
     release.start("replicas=1")
     assert release[0].execute("mkdir", "/data/archive").returncode == 0
     release.upgrade("config.zabd\\.archive\\.directory=/data/archive")
     release.await_rollout()
+
+
+# --- from earlier charts ---
+
+
+@pytest.mark.timed
+def test_a_release_of_0_6_0_is_upgraded_and_rolled_back(release: Release, old_chart: pathlib.Path, seed: int) -> None:
+    release.start("config.maxClientCnxns=77,storage.logSize=1Gi", old_chart)
+    with release.quorum_kept(seed):
+        release.cluster.run("helm", "upgrade", release.name, CHART)
+        release.await_rollout()
+        assert release.runs_0_6_0() == {False}
+        assert all("maxClientCnxns=77" in pod.execute("cat", "/data/zoo.cfg").stdout for pod in release.running())
+        release.cluster.run("helm", "rollback", release.name)
+        release.await_rollout()
+        assert release.runs_0_6_0() == {True}
+
+
+@pytest.mark.parametrize("mark", [{"env": [{"name": "ZOO_SERVERS", "value": "server.1=a:2888:3888;2181"}]},
+                                  {"command": ["/bin/bash", "-c", "wanted_sizes() { sizes size voters; }"]}],
+                         ids=["0.4.0", "0.5.0"])
+def test_a_pod_of_an_older_chart_ends_the_upgrade(release: Release, mark: dict[str, Any],
+                                                  tmp_path: pathlib.Path) -> None:
+    """As if it were left from a rollout. It fits no node, so only its manifest matters."""
+    release.start("replicas=1")
+    (tmp_path / "pod.json").write_text(json.dumps({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"{release.name}-1"},
+        "spec": {"nodeSelector": {"no": "node"}, "containers": [{"name": "zabd", "image": "none", **mark}]}}))
+    release.cluster.run("kubectl", "apply", "--filename", tmp_path / "pod.json")
+    with pytest.raises(AssertionError, match=f"pod {release.name}-1 is of a chart before 0.6.0: upgrade to chart 0.6"):
+        release.upgrade(NEW, "--no-hooks")
+    assert release.cluster.get(f"{STATEFUL_SETS}/{release.name}")["metadata"]["generation"] == 1
 
 
 # --- members that must end ---

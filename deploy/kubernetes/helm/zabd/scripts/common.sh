@@ -1,10 +1,10 @@
 #!/bin/bash
-# Prepended to each of the other scripts. They are part of the pods' manifests, so a pod keeps those of its revision,
-# and they need nothing that the image of 0.2.0 lacks. Kubernetes would replace two dollar signs by one.
+# Prepended to each of the other scripts. They are part of the pods' manifests, so a pod keeps those of its revision.
+# Kubernetes would replace two dollar signs by one.
 #
-# Variables: RELEASE, POD_NAME, POD_NAMESPACE, LOG_FORMAT. FIXED, how many voters a chart up to 0.4.0 had, if the
-#            upgrade from it adds some.
+# Variables: RELEASE, POD_NAME, POD_NAMESPACE, LOG_FORMAT.
 
+# shellcheck disable=SC2034  # for the other scripts
 readonly ORDINAL=${POD_NAME##*-}
 # ".cluster.local.", or nothing. With it, a name that does not exist costs one query, and stays inside the cluster.
 cluster_domain=$(sed -nE 's/^search.* svc(\.[^ ]*[^ .]).*/\1./p' /etc/resolv.conf)
@@ -55,15 +55,3 @@ serving_voter() {
     done
     return 1
 }
-
-# Whether this pod is new, and an old one still runs a server that lets nobody join.
-awaits_old_pods() {
-    local other refusing='zabd-0\.[1-4]\.|Mode: standalone'
-    for ((other = 0; other < FIXED && FIXED <= ORDINAL; other++)); do
-        if [[ $(echo srvr | timeout 2 nc "$(voter $other)" 2181 2>/dev/null) =~ $refusing ]]; then return; fi
-    done
-    return 1
-}
-
-# How many of $1 voters must serve while one restarts: a quorum, or all others if they are too few for one.
-needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }

@@ -56,15 +56,15 @@ take_turn() {
     return 1
 }
 
+# How many of $1 voters must serve while one restarts: a quorum, or all others if they are too few for one.
+needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }
+
 # voter_may_leave SECONDS_SINCE_DELETION
 voter_may_leave() {
-    local voters fixed
+    local voters
     mapfile -t voters < <(recorded_voters)
-    fixed=$(fixed_size $(($1 < dns_cache_seconds_max)))
     if is_surplus; then
         awaited=" its removal from the ensemble"
-    elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then
-        awaited=" the $fixed voters of the earlier chart, which cannot start with others"
     elif ((${#voters[@]} == 2 && ORDINAL > 0 && $1 < dns_cache_seconds_max)); then
         # If this pod is surplus after all, the other could never remove it.
         awaited=" DNS to confirm the number of replicas"

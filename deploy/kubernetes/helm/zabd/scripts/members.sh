@@ -103,7 +103,7 @@ write_wanted_members() {
 }
 
 # Before the first start in a container. Two kinds of volumes hand down their voters until the member has joined again:
-# those of a chart with fixed members, and copies of another release's, whose record names the original's hosts.
+# copies of another release's, whose record names the original's hosts, and those that charts up to 0.4.0 have left.
 prepare_members() {
     rm -f $wanted_file
     if [[ ! -d /data/zabd ]]; then
@@ -169,6 +169,4 @@ first_lines() {
     else
         lines_with_own "$voters"
     fi
-    # Such a pod claims to be ready, so the Service sends it clients. Refused at once, they lose the least time.
-    if awaits_old_pods; then echo clientPortAddress=127.0.0.1; fi
 }

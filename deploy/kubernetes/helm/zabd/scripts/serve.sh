@@ -1,7 +1,5 @@
 #!/bin/bash
 # PID 1 of a member. It runs the server, and forwards SIGTERM only when the ensemble can spare this member.
-#
-# Variables: RETIRES, if the pod is to end by itself once its member has no vote (retire.yaml).
 
 runs() { kill -0 "$server" 2>/dev/null; }
 
@@ -32,6 +30,7 @@ await() {
     [[ -z $deleted ]] || exit 0
 }
 
+# After a forced deletion, the previous pod's server may still run.
 # shellcheck disable=SC2317  # called by `await`
 volume_is_free() { [[ ! -e /data/zabd/lock ]] || flock --nonblock /data/zabd/lock true; }
 
@@ -43,8 +42,7 @@ read_lines() {
 # An ensemble that has not formed yet cannot be reconfigured.
 restart_if_lines_are_outdated() {
     local before=$lines
-    if has_joined && [[ $lines != *clientPortAddress* ]]; then return; fi
-    if ! read_lines || [[ $lines == "$before" ]]; then return; fi
+    if has_joined || ! read_lines || [[ $lines == "$before" ]]; then return; fi
     log info "restarting the server, because the ensemble that it is to join has changed"
     stop_server
     start_server
@@ -58,12 +56,12 @@ prepare_members
 if has_joined; then unmark_as_new; fi
 announce_if_new
 await "the Service $RELEASE-size to appear in DNS" read_lines
-if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
+announce_undeleted
 write_wanted_members &
 start_server
 
 for ((round = 1; ; round++)); do
-    if [[ -n $deleted ]] || { [[ -n ${RETIRES:-} ]] && ! votes; }; then break; fi
+    if [[ -n $deleted ]]; then break; fi
     runs || { wait "$server"; exit; }
     forget_inherited_members
     if has_joined; then unmark_as_new; fi
@@ -74,5 +72,4 @@ done
 kill "$undeleted_announcer" 2>/dev/null
 stop_announcing_new
 while await_turn "$server"; stop_server; must_return; do start_server; done
-[[ -n $deleted ]] || exit 0
 exit "$exit_code"

@@ -37,22 +37,5 @@ read_published_size() {
     return 1
 }
 
-# earlier_sizes KIND...: prints each N for which the Service RELEASE-KIND-N exists. Only for a rollback: chart 0.5.0
-# has the kind `size`, and charts up to 0.4.0 have `voters`.
-earlier_sizes() {
-    local count kind
-    for count in {1..15}; do
-        for kind; do
-            if resolves "$RELEASE-$kind-$count.$POD_NAMESPACE.svc"; then echo "$count" && break; fi
-        done
-    done
-}
-
 # Sets `size`. Fails if it is unknown, or the release is paused.
-read_size() {
-    read_published_size && size=${published:-$(earlier_sizes size voters)} && [[ $size =~ ^[1-9][0-9]?$ ]]
-}
-
-# fixed_size MAY_BE_CACHED: prints the size of a chart up to 0.4.0, if the release may be rolled back to one. Its
-# Service is then new, but DNS can still have ours. If ours outlasts the caches, the other is only left over.
-fixed_size() { read_published_size && [[ -z $published || $1 == 1 ]] && earlier_sizes voters | tail -n 1; }
+read_size() { read_published_size && size=$published && [[ $size =~ ^[1-9][0-9]?$ ]]; }

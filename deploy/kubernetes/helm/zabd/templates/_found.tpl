@@ -2,11 +2,9 @@
   voters     of the StatefulSet; 0 if there is none
   missing    the names of its pods that are not ready
   revived    whether none of them serves
-  fixed      how many voters the pods of a chart up to 0.4.0 list; 0 if there is no such pod
-  unguarded  by ordinal, the address of each pod of chart 0.2.0, or "-"; empty if there is no such pod
-  readsNames whether there is a pod of chart 0.5.0, which reads the size from the name of a Service
   paused     whether the release has the value `paused`
   restores   whether the StatefulSet has the value `restore`
+It fails at a pod of a chart before 0.6.0.
 */}}
 {{- define "zabd.found" -}}
 {{- $set := dict }}
@@ -18,20 +16,20 @@
 {{- $voters := dig "spec" "replicas" 0 $set | int }}
 {{- $missing := list }}
 {{- $revived := gt $voters 0 }}
-{{- $fixed := 0 }}
-{{- $readsNames := false }}
-{{- $addresses := list }}
 {{- /* Also the pods beyond `replicas` that are still terminating. */}}
 {{- range $ordinal := until (empty $set | ternary 0 15) }}
 {{- $name := printf "%s-%d" $.Release.Name $ordinal }}
 {{- $pod := lookup "v1" "Pod" $.Release.Namespace $name }}
 {{- $variables := dict }}
 {{- range dig "spec" "containers" list $pod }}
-{{- if contains "wanted_sizes()" (toString .command) }}{{ $readsNames = true }}{{ end }}
-{{- if eq .name "zabd" }}{{ range .env }}{{ $_ := set $variables .name .value }}{{ end }}{{ end }}
+{{- if eq .name "zabd" }}
+{{- range .env }}{{ $_ := set $variables .name .value }}{{ end }}
+{{- /* Charts up to 0.4.0 have this variable, and chart 0.5.0 has this function. */}}
+{{- if or (hasKey $variables "ZOO_SERVERS") (contains "wanted_sizes()" (toString .command)) }}
+{{- fail (printf "pod %s is of a chart before 0.6.0: upgrade to chart 0.6.0 first, and wait for its rollout" $name) }}
 {{- end }}
-{{- $fixed = max $fixed (regexFindAll ":3888;" (get $variables "ZOO_SERVERS") -1 | len) }}
-{{- $addresses = append $addresses (hasKey $variables "RELEASE" | ternary "-" (dig "status" "podIP" "-" $pod)) }}
+{{- end }}
+{{- end }}
 {{- $ready := false }}
 {{- range dig "status" "conditions" list $pod }}
 {{- if and (eq .type "Ready") (eq .status "True") }}{{ $ready = true }}{{ end }}
@@ -44,7 +42,6 @@
 {{- range dig "spec" "template" "spec" "initContainers" list $set }}
 {{- if eq .name "restore" }}{{ $restores = true }}{{ end }}
 {{- end }}
-{{- dict "voters" $voters "missing" $missing "revived" $revived "fixed" $fixed "restores" $restores
-  "readsNames" $readsNames "paused" (dig "spec" "externalName" "" $size | hasPrefix "0.")
-  "unguarded" (without $addresses "-" | empty | ternary "" (join " " $addresses)) | toJson }}
+{{- dict "voters" $voters "missing" $missing "revived" $revived "restores" $restores
+  "paused" (dig "spec" "externalName" "" $size | hasPrefix "0.") | toJson }}
 {{- end }}

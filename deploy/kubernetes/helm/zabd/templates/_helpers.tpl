@@ -1,5 +1,5 @@
-{{- /* With --reuse-values, values that an earlier chart did not have are missing. So they are read as (.Values.a).b, and
-their defaults are repeated in the templates. */}}
+{{- /* A release that is always upgraded with --reuse-values has only the values of the chart that installed it. So
+others are read as (.Values.a).b, and their defaults are repeated in the templates. */}}
 
 {{- define "zabd.labels" -}}
 app.kubernetes.io/name: zabd

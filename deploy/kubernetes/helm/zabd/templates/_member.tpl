@@ -1,14 +1,11 @@
 {{- /* The pod of a member. Takes the chart's context, with these additions:
   found      see _found.tpl
   observer   whether the member is one
-  retiring   the name of the pod for which this one stands in, if any: see retire.yaml
 */}}
 {{- define "zabd.member" }}
 {{- $voter := not .observer }}
 {{- $labels := include ($voter | ternary "zabd.labels" "zabd.observerLabels") . }}
-{{- $restores := and $voter (not .retiring) (include "zabd.restores" .) }}
-{{- $outgrows := and .found.fixed (gt (int .Values.replicas) (int .found.fixed)) }}
-{{- $steers := and $voter (or .found.revived .found.unguarded $outgrows) }}
+{{- $restores := and $voter (include "zabd.restores" .) }}
 {{- /* A pod that has the same claim as two volumes does not start. */}}
 {{- $fromArchive := and (.Values.restore).volume (deepEqual (.Values.restore).volume (.Values.archive).volume) -}}
 metadata:
@@ -19,16 +16,11 @@ metadata:
     {{- merge (include "zabd.strings" .Values.podAnnotations | fromYaml) (dict "prometheus.io/scrape" "true" "prometheus.io/port" "7000") | toYaml | nindent 4 }}
 spec:
   {{- include "zabd.podSecurity" . | nindent 2 }}
-  {{- with .retiring }}
-  hostname: {{ . }}
-  subdomain: {{ $.Release.Name }}-members
-  restartPolicy: OnFailure
-  {{- end }}
   {{- if $voter }}
   # 30 days. A deleted member keeps serving for as long as the quorum needs it.
   {{- end }}
   terminationGracePeriodSeconds: {{ $voter | ternary 2592000 60 }}
-  {{- if not (or .retiring (hasKey (.Values.pod | default dict) "topologySpreadConstraints")) }}
+  {{- if not (hasKey (.Values.pod | default dict) "topologySpreadConstraints") }}
   topologySpreadConstraints:
     - maxSkew: 1
       topologyKey: kubernetes.io/hostname
@@ -82,15 +74,9 @@ spec:
       {{- include "zabd.image" . | nindent 6 }}
       {{- include "zabd.command" (list . "size" "members" "leaving" "serve") | nindent 6 }}
       {{- include "zabd.serverVariables" . | nindent 6 }}
-      {{- if $steers }}
-        - name: UNGUARDED
-          value: {{ .found.unguarded | quote }}
-        - name: VOTERS
-          value: {{ .Values.replicas | quote }}
-        - name: FIXED
-          value: {{ .found.fixed | quote }}
+      {{- if and $voter .found.revived }}
         - name: REVIVED
-          value: "{{ if .found.revived }}{{ .Release.Revision }}{{ end }}"
+          value: {{ .Release.Revision | quote }}
       {{- end }}
       ports:
         - name: client
@@ -107,7 +93,6 @@ spec:
           containerPort: 7000
         - name: admin
           containerPort: 8080
-      {{- if not .retiring }}
       # Reading the data at the start may take minutes.
       startupProbe:
         httpGet:
@@ -126,7 +111,6 @@ spec:
         timeoutSeconds: 5
         failureThreshold: 6
         terminationGracePeriodSeconds: 60
-      {{- end }}
       readinessProbe:
         {{- if $voter }}
         exec:
@@ -143,15 +127,10 @@ spec:
         {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:
         {{- include "zabd.serverMounts" . | nindent 8 }}
-    {{- if and .Values.sidecars (not .retiring) }}
-    {{- toYaml .Values.sidecars | nindent 4 }}
+    {{- with .Values.sidecars }}
+    {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- $volumes := concat (include "zabd.secretVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
-  {{- with $pod := .retiring }}
-  {{- range include "zabd.dataMounts" $ | fromYamlArray }}
-  {{- $volumes = append $volumes (dict "name" .name "persistentVolumeClaim" (dict "claimName" (print .name "-" $pod))) }}
-  {{- end }}
-  {{- end }}
   {{- if and $voter (.Values.archive).volume }}
   {{- $volumes = append $volumes (merge (dict "name" "archive") .Values.archive.volume) }}
   {{- end }}

@@ -54,15 +54,9 @@ securityContext:
 {{- /* What all scripts need. */}}
 {{- define "zabd.scriptVariables" -}}
 - name: POD_NAME
-  {{- with .retiring }}
-  value: {{ . }}
-- name: RETIRES
-  value: "true"
-  {{- else }}
   valueFrom:
     fieldRef:
       fieldPath: metadata.name
-  {{- end }}
 - name: POD_NAMESPACE
   valueFrom:
     fieldRef:

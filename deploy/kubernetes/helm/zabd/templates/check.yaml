@@ -1,5 +1,4 @@
 {{- if .Release.IsUpgrade }}
-{{- $found := include "zabd.found" . | fromJson }}
 {{- /* Other volumes may be in use by the members, or be filled by their other containers. The check gets empty ones. */}}
 {{- $volumes := include "zabd.secretVolumes" . | fromYamlArray }}
 {{- $empty := list "data" "log" "archive" }}
@@ -42,10 +41,6 @@ spec:
       {{- include "zabd.image" . | nindent 6 }}
       {{- include "zabd.command" (list . "members" "check") | nindent 6 }}
       {{- include "zabd.serverVariables" . | nindent 6 }}
-        - name: UNGUARDED
-          value: {{ $found.unguarded | quote }}
-        - name: OLD_VOTERS
-          value: {{ $found.voters | quote }}
         - name: VOTERS
           value: {{ .Values.replicas | quote }}
         - name: UNSEEN

@@ -6,14 +6,8 @@
 {{- fail "new members could restore a second ensemble: also set restore.done=true" }}
 {{- end }}
 {{- end }}
-{{- if and $found.unguarded (not $found.revived) (ne (int .Values.replicas) (int $found.voters)) }}
-{{- fail "replicas cannot change while pods of chart 0.2.0 run: upgrade with the same number first" }}
-{{- end }}
 {{- if and (include "zabd.restores" .) (or .Values.paused $found.paused) }}
 {{- fail "a paused release cannot restore: also set restore.done=true" }}
-{{- end }}
-{{- if and .Values.paused (or $found.readsNames $found.fixed $found.unguarded) }}
-{{- fail "pods of an earlier chart cannot pause: upgrade without paused=true first" }}
 {{- end }}
 {{- range $voter := .Values.observers | empty | ternary (list true) (list true false) }}
 {{- with $ }}
@@ -39,7 +33,7 @@ spec:
     # Only with the feature gate MaxUnavailableStatefulSet. The controller then replaces no pod, not even a broken one,
     # while this many are unavailable. So it may delete all at once, and the members take turns by themselves.
     rollingUpdate:
-      maxUnavailable: {{ empty $found.unguarded | ternary 101 1 }}
+      maxUnavailable: 101
     {{- end }}
   selector:
     matchLabels:
