@@ -223,26 +223,20 @@ spec:
                   done
                   return 1
               }
-              query_alias() {
-                  local label query
-                  printf -v query '\\x%02x' $((RANDOM % 256)) $((RANDOM % 256)) 1 0 0 1 0 0 0 0 0 0
-                  for label in ${2//./ }; do printf -v query '%s\\x%02x%s' "$query" ${#label} "$label"; done
-                  {
-                      printf %b "$query\x00\x00\x05\x00\x01" | dd bs=512 iflag=fullblock >&3
-                      timeout 2 dd bs=512 count=1 <&3 | od -An -v -tx1 -w512
-                  } 3<>"/dev/udp/$1/53"
-              } 2>/dev/null
+              if ! drill -v &>/dev/null; then
+                  log error "the image has no drill, which this chart needs: set image.tag to 0.7.0 or later"
+                  exit 1
+              fi
               read_published_size() {
-                  local key server response ttl
-                  local found=' 00 05 00 01 (.. .. .. ..) .. .. 0[12] 3(.)( 3(.))? 06 76 6f 74 65 72 73' no_such_name='^( ..){3} .3'
-                  published=
+                  local key server response name=$RELEASE-size.$POD_NAMESPACE.svc${cluster_domain:-.cluster.local.}
+                  local alias='\s([0-9]+)\sIN\sCNAME\s([0-9]{1,2})\.voters\.invalid\.'
                   while read -r key server _; do
                       [[ $key == nameserver ]] || continue
-                      response=$(query_alias "$server" "$RELEASE-size.$POD_NAMESPACE.svc${cluster_domain:-.cluster.local}")
-                      if [[ $response =~ $no_such_name ]]; then return 0; fi
-                      [[ $response =~ $found ]] || continue
-                      published=${BASH_REMATCH[2]}${BASH_REMATCH[4]} ttl=$((16#${BASH_REMATCH[1]// /}))
-                      cache_seconds=$((ttl > cache_seconds ? ttl : cache_seconds))
+                      response=$(timeout 2 drill "$name" "@$server" CNAME 2>/dev/null) || continue
+                      if [[ $response == *'rcode: NXDOMAIN'* ]]; then return 1; fi
+                      [[ $response == *'rcode: NOERROR'* && $response =~ $'\n'"$name"$alias ]] || continue
+                      published=${BASH_REMATCH[2]}
+                      cache_seconds=$((BASH_REMATCH[1] > cache_seconds ? BASH_REMATCH[1] : cache_seconds))
                       return 0
                   done </etc/resolv.conf
                   return 1

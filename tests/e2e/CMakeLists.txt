@@ -60,13 +60,13 @@ zabd_label(e2e
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
     copies evidence unlisted lock_paths ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
     http_arguments http_conditions http_connections http_reads http_roles http_waiters
-    releases released_headers released_input released_output released_programs
+    releases released_input released_output released_programs
     hazards manual reference runner)
 zabd_label(library examples programs service_churn simple_fetched simple_library source_archive subproject)
 zabd_label(manual documentation)
 zabd_label(previous-release upgrade)
 zabd_label(browser page)
-zabd_label(kubernetes kubernetes_alerts kubernetes_chart kubernetes_pods kubernetes_values)
+zabd_label(kubernetes kubernetes_alerts kubernetes_chart kubernetes_pods kubernetes_size kubernetes_values)
 zabd_label(applications-long flink solr)
 zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavailable kubernetes_scaling kubernetes_upgrades
     migrate migration_guide mixed_failures mixed_heavy nginx_timeout recipe_sweeps)

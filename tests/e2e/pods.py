@@ -44,6 +44,7 @@ from wire import Op
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 IMAGE = REPOSITORY / "deploy" / "container"
 MANIFESTS = REPOSITORY / "deploy" / "kubernetes" / "zabd.yaml"
+DRILL = pathlib.Path("/usr/bin/drill")
 GATEWAY = "169.254.1.1"
 NAME_SERVER = "10.96.0.10"
 CLUSTER_IP = "10.96.0.1"    # of all services that have one. Nothing answers there
@@ -70,6 +71,7 @@ cp "$programs/docker-entrypoint.sh" "$root"
 for name in usr etc dev; do mount --rbind "/$name" "$root/$name"; done
 mount -t proc proc "$root/proc"
 mount --bind "$programs" "$root/usr/local/bin"
+mount --bind /dev/null "$root/usr/bin/drill"        # not every image has it
 for name in hosts resolv.conf; do mount --bind "$etc/$name" "$root/etc/$name"; done
 for name in usr etc; do mount -o remount,bind,ro "$root/$name"; done
 while [ "$1" != -- ]; do
@@ -174,7 +176,7 @@ class Network:
         self.pods: list["Pod"] = []
         self.images: dict[str, pathlib.Path] = {}       # the programs of each image that can be pulled
         image = manifests()["StatefulSet", "zabd"]["spec"]["template"]["spec"]["containers"][0]["image"]
-        self.add_image(image, harness.zabd_binary(), os.environ["ZABCTL_BINARY"], *IMAGE.iterdir())
+        self.add_image(image, harness.zabd_binary(), os.environ["ZABCTL_BINARY"], DRILL, *IMAGE.iterdir())
 
     def add_image(self, name: str, *programs: str | pathlib.Path) -> None:
         folder = self.directory / f"image-{len(self.images)}"

@@ -213,7 +213,8 @@ def test_a_refused_upgrade_removes_no_voter(release: Release) -> None:
 # --- from 0.6.0 ---
 
 
-def test_applied_manifests_scale_without_pruning(release: Release, old_chart: pathlib.Path, tmp_path: pathlib.Path) -> None:
+def test_applied_manifests_scale_without_pruning(release: Release, old_chart: pathlib.Path,
+                                                 tmp_path: pathlib.Path) -> None:
     def apply(text: str) -> None:
         (tmp_path / "zabd.yaml").write_text(text)
         release.cluster.run("kubectl", "apply", "--filename", tmp_path / "zabd.yaml")

@@ -209,6 +209,21 @@ def test_a_release_of_0_6_0_is_upgraded_and_rolled_back(release: Release, old_ch
         assert release.runs_0_6_0() == {True}
 
 
+@pytest.mark.timed
+def test_an_image_without_drill_is_refused(release: Release, old_chart: pathlib.Path, seed: int) -> None:
+    refusal = "the image has no drill, which this chart needs: set image.tag"
+    old = release.start("image.tag=0.6.0", old_chart)
+    with release.quorum_kept(seed):
+        with release.check_fails(refusal):
+            release.upgrade(NEW)
+        assert not any(pod.deleted for pod in old)
+        release.upgrade(NEW, "--no-hooks")
+        release.await_that(lambda: refusal in release[2].log_text())
+        release.check_only_these_serve(old[0], old[1])
+        release.upgrade("image.tag=")
+        release.await_rollout()
+
+
 @pytest.mark.parametrize("mark", [{"env": [{"name": "ZOO_SERVERS", "value": "server.1=a:2888:3888;2181"}]},
                                   {"command": ["/bin/bash", "-c", "wanted_sizes() { sizes size voters; }"]}],
                          ids=["0.4.0", "0.5.0"])

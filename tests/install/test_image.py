@@ -86,6 +86,10 @@ def test_the_image_has_what_a_bucket_needs(bundle: pathlib.Path) -> None:
     assert (bundle / "rootfs/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
 
 
+def test_the_image_has_what_the_chart_needs(bundle: pathlib.Path) -> None:
+    assert b"drill version" in subprocess.check_output(["chroot", bundle / "rootfs", "drill", "-v"])
+
+
 @pytest.mark.long
 def test_the_image_is_the_same_each_time(image: pathlib.Path, image_made_again: pathlib.Path) -> None:
     assert (image_made_again / "zabd.tar").read_bytes() == (image / "zabd.tar").read_bytes()

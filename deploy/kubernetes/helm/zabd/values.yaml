@@ -14,7 +14,7 @@ minReadySeconds: 30
 
 image:
   repository: zabd
-  # Default: the chart's appVersion.
+  # 0.7.0 or later. Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 

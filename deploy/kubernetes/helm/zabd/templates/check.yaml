@@ -39,7 +39,7 @@ spec:
   containers:
     - name: check
       {{- include "zabd.image" . | nindent 6 }}
-      {{- include "zabd.command" (list . "members" "check") | nindent 6 }}
+      {{- include "zabd.command" (list . "size" "members" "check") | nindent 6 }}
       {{- include "zabd.serverVariables" . | nindent 6 }}
         - name: VOTERS
           value: {{ .Values.replicas | quote }}
