@@ -22,7 +22,7 @@ std::string why_unsupported(const Pipeline& pipeline) {
     for (const auto& servers : {members.voters(), members.observers()})
         for (const auto server : servers)
             if (!zab.peer_reports().has_keeper_operations(server))
-                return zab::server_name(server) + " has not announced them. Start it, upgrade it, or remove it";
+                return zab::server_name(server) + " has not announced them. Start it, or remove it";
     return {};
 }
 

@@ -2,7 +2,7 @@
 //
 // - The state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses writes
 //   beyond that voter's budget. Opening sessions and deleting nodes is always allowed, so that clients can free memory.
-// - Voters report their budgets to each other (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do not
+// - Voters report their budgets to each other (zab/peer_reports.hpp). ZooKeeper does not, and does not
 //   count. Nor do observers, because the ensemble can do without them.
 // - A voter's budget is fixed. Its capacity is measured: the size of its state plus its free memory. The capacity is
 //   the lower of the two only if something else has taken the memory. It counts only while the voter serves.

@@ -5,9 +5,9 @@
 namespace zabd::wire {
 namespace {
 
-void first_fields(auto& alive, auto&& visit) { visit(alive.clock_ms, alive.echoes, alive.echo_ms, alive.disk_full); }
-void later_fields(auto& alive, auto& touches, auto&& visit) {
-    visit(alive.token, alive.number, alive.last_report, alive.committed, alive.lag_ms, alive.partitioned, touches);
+void alive_fields(auto& alive, auto& touches, auto&& visit) {
+    visit(alive.clock_ms, alive.echoes, alive.echo_ms, alive.disk_full, alive.token, alive.number, alive.last_report,
+          alive.committed, alive.lag_ms, alive.partitioned, touches);
 }
 
 }  // namespace
@@ -17,8 +17,7 @@ std::string encoded_alive(const Alive& alive) {
     Encoder out(data);
     const auto write = [&](const auto&... fields) { (encode(out, fields), ...); };
     const std::optional<std::string_view> touches = alive.touches;
-    first_fields(alive, write);
-    later_fields(alive, touches, write);
+    alive_fields(alive, touches, write);
     if (alive.revocations) write(*alive.revocations);
     return data;
 }
@@ -28,8 +27,7 @@ std::optional<Alive> decode_alive(std::string_view data) {
     const auto read = [&](auto&... fields) { (decode(in, fields), ...); };
     Alive alive;
     std::optional<std::string_view> touches;
-    first_fields(alive, read);
-    if (!in.rest().empty()) later_fields(alive, touches, read);
+    alive_fields(alive, touches, read);
     if (!in.rest().empty()) read(alive.revocations.emplace());
     if (in.failed()) return std::nullopt;
     if (touches) alive.touches.emplace(*touches);

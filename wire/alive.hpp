@@ -1,7 +1,4 @@
 // The data of ALIVE, the heartbeat between a zabd leader and its learners, and its copy on the election port.
-//
-// Release 0.2.0 sends no such data. 0.3.0 sends and reads only the clocks and `disk_full`. Up to 0.5.0,
-// `revocations` are neither sent nor read.
 #pragma once
 
 #include "base/ids.hpp"
@@ -28,13 +25,13 @@ struct Alive {
     bool disk_full = false;    // a learner's
 
     std::int64_t token = 0;                // names the sender's end of the quorum link
-    std::int64_t number = 0;               // from 1 on each link. 0: the sender is 0.3.0
+    std::int64_t number = 0;               // from 1 on each link
     std::int64_t last_report = 0;          // the number of the last earlier ALIVE that had `touches`
     Zxid committed{};                      // a leader's
     std::int32_t lag_ms = 0;               // a learner's recent lag
     bool partitioned = false;              // the leader does not hear a quorum
     std::optional<std::string> touches{};  // a learner's report, as in the answer to a PING
-    /// A leader's answer to the last reports of a learner that lags. Present in each ALIVE of a leader that has them.
+    /// A leader's answer to the last reports of a learner that lags. Present in each ALIVE of a leader, and in no other.
     std::optional<std::vector<Revocation>> revocations{};
 };
 

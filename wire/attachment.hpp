@@ -1,7 +1,7 @@
 // The record of an attachment: a client has reconnected to its session, at some member.
 //
 // Format    An error transaction of the session, with the error SessionMoved and an xid that names the member.
-//           ZooKeeper and earlier versions log and ignore it, like any error for a client that is not theirs.
+//           ZooKeeper logs and ignores it, like any error for a client that is not its own.
 #pragma once
 
 #include "base/ids.hpp"

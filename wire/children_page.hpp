@@ -5,7 +5,7 @@
 // Errors    BadArguments: the cursor is of another server, and this one cannot tell where to go on.
 //
 // A child that exists throughout is on exactly one page, and one that is newer than the first page is on none.
-// ZooKeeper and 0.5.0 ignore the extension, and list all names.
+// ZooKeeper ignores the extension, and lists all names.
 #pragma once
 
 #include "wire/stat.hpp"

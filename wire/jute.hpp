@@ -210,8 +210,8 @@ void encode(auto& out, const T& value) {
         out.put_byte(value);
     } else if constexpr (std::is_enum_v<T>) {
         encode(out, static_cast<std::underlying_type_t<T>>(value));
-    } else if constexpr (std::is_same_v<T, std::int32_t>) {
-        out.put_int(value);
+    } else if constexpr (std::is_same_v<T, std::int32_t> || std::is_same_v<T, std::uint32_t>) {
+        out.put_int(static_cast<std::int32_t>(value));
     } else if constexpr (std::is_same_v<T, std::int64_t>) {
         out.put_long(value);
     } else if constexpr (std::is_same_v<T, Zxid>) {
@@ -266,8 +266,8 @@ void decode(Decoder& in, T& value) {
         std::underlying_type_t<T> number{};
         decode(in, number);
         value = static_cast<T>(number);
-    } else if constexpr (std::is_same_v<T, std::int32_t>) {
-        value = in.get_int();
+    } else if constexpr (std::is_same_v<T, std::int32_t> || std::is_same_v<T, std::uint32_t>) {
+        value = static_cast<T>(in.get_int());
     } else if constexpr (std::is_same_v<T, std::int64_t>) {
         value = in.get_long();
     } else if constexpr (std::is_same_v<T, Zxid>) {

@@ -16,7 +16,7 @@ struct MemberMessage {
         kQuestion = 1,
         kAnswer = 2,
         kRefusal = 3,
-        // In one piece, and never passed on. 0.3.0 ignores them.
+        // In one piece, and never passed on.
         kTicketKeyNames = 4,  // of the TLS ticket keys that the sender has. It asks for the others
         kTicketKeys = 5,
     } kind = Kind::kQuestion;

@@ -20,16 +20,14 @@ struct HistoryPosition {
 
     static void fields(auto& self, auto&& visit) { visit(self.ensemble, self.epoch, self.zxid); }
 };
-using Standing = HistoryPosition;  // former name, which user programs may still use
 
 /// Memory budgets: the largest state that servers can hold, in bytes. 0: unlimited.
 struct MemoryShares {
     std::int64_t own = 0;
     std::int64_t smallest_voter = 0;  // the known voter with the smallest budget, and that budget
     std::int64_t smallest = 0;
-    std::int64_t reach = 0;  // the sender's state plus its free memory now. Appended where 0.3.0 does not read
+    std::int64_t reach = 0;  // the sender's state plus its free memory now
 
-    static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
 };
 
@@ -55,25 +53,21 @@ struct MemberReport {
     Zxid sample_zxid{};  // the last zxid at which all members keep their digest
     std::int64_t sample_digest = 0;
     bool confirmed = false;  // a majority has the sender's digest
-    bool damaged = false;    // the sender's files are corrupt
-    // After the fields, where 0.2.0 does not read:
+    bool corrupt = false;    // the sender's files are
     MemoryShares memory{};
-    bool takes_messages = true;  // member_message.hpp
-    bool checks_czxids = true;   // czxid_conditions.hpp
-    /// Who sends the report, and whom it takes the receiver for. Releases up to 0.4.0 do not say.
-    struct Ids {
-        ServerId sender{};
-        ServerId receiver{};
-    };
-    std::optional<Ids> ids{};
-    /// The members that the sender knows to have the operations of keeper.hpp, itself included. Only after `ids`.
+    ServerId from{};
+    ServerId to{};  // whom the sender takes the receiver for
+    /// The members that the sender knows to have the operations of keeper.hpp, itself included.
     std::vector<ServerId> with_keeper_operations{};
-    bool plaintext = false;  // clients on other machines can connect without TLS. Releases up to 0.5.0 do not say
-    std::optional<ReportTiming> timing{};  // only after `ids`. Releases up to 0.5.0 send none
+    bool plaintext = false;  // clients on other machines can connect without TLS
+    ReportTiming timing{};
+    bool too_old = false;  // it lacks fields, so the sender is zabd before 0.6.0
 
     static void fields(auto& self, auto&& visit) {
+        bool always = true;  // 0.6.0 reads it
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,
-              self.damaged);
+              self.corrupt, self.memory.own, self.memory.smallest_voter, self.memory.smallest, always,
+              self.memory.reach, always, self.from, self.to, self.with_keeper_operations, self.plaintext, self.timing);
     }
 };
 

@@ -14,19 +14,17 @@ constexpr std::int32_t kFlagProvisional = 4;
 constexpr std::int32_t kFlagMixed = 8;
 constexpr std::int32_t kFlagFormsNew = 16;
 constexpr std::int32_t kFlagIntact = 32;
-constexpr std::int32_t kFlagKnowsAlive = 64;
 constexpr std::int32_t kFlagNoSecret = 128;
 constexpr std::int32_t kFlagReconfigures = 256;
-constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kFlagTimelines = 2048;
 constexpr std::int32_t kFlagChecksLines = 4096;
-constexpr std::int32_t kFlagFormerLists = 8192;
-constexpr std::int32_t kFlagKeeperOperations = 16384;
 constexpr std::int32_t kFlagEarlyUpToDate = 32768;
 constexpr std::int32_t kFlagCopied = 1 << 24;
 constexpr std::int32_t kFlagCopiedPromise = 1 << 25;
 constexpr std::int32_t kFlagChecksLinesEarly = 1 << 26;
+/// Every learner from 0.6.0 on sets these, and a leader of 0.6.0 reads them.
+constexpr std::int32_t kFlagsOfLearners = 64 | 512 | kFlagTimelines | 8192 | 16384;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -87,21 +85,18 @@ Bytes encoded_info(const LearnerInfo& info) {
     encoder.put_int(info.protocol);
     encoder.put_long(info.config_version);
     if (info.zabd) {
-        put_extension(
-            encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) | (info.provisional ? kFlagProvisional : 0) |
-                         (info.mixed ? kFlagMixed : 0) | (info.intact ? kFlagIntact : 0) |
-                         (info.knows_alive ? kFlagKnowsAlive : 0) | (info.reconfigures ? kFlagReconfigures : 0) |
-                         (info.recorded ? kFlagRecorded : 0) | (info.multi_address ? kFlagMultiAddress : 0) |
-                         (info.checks_lines ? kFlagChecksLines : 0) | (info.keeps_former_lists ? kFlagFormerLists : 0) |
-                         (info.has_keeper_operations ? kFlagKeeperOperations : 0) |
-                         (info.early_up_to_date ? kFlagEarlyUpToDate : 0) | (info.copied ? kFlagCopied : 0) |
-                         (info.copied_promise ? kFlagCopiedPromise : 0) |
-                         (info.checks_lines_early ? kFlagChecksLinesEarly : 0) |
-                         (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
-        if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
-        if (info.recorded) encode(out, *info.recorded);
-        if (info.recorded && (info.history != HistoryId::kNone || info.leader)) encode(encoder, info.history);
-        if (info.recorded && info.leader) encoder.put_int(static_cast<std::int32_t>(*info.leader));
+        put_extension(encoder,
+                      kFlagZabd | kFlagsOfLearners | (info.no_history ? kFlagNoHistory : 0) |
+                          (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
+                          (info.intact ? kFlagIntact : 0) | (info.reconfigures ? kFlagReconfigures : 0) |
+                          (info.multi_address ? kFlagMultiAddress : 0) | (info.checks_lines ? kFlagChecksLines : 0) |
+                          (info.early_up_to_date ? kFlagEarlyUpToDate : 0) | (info.copied ? kFlagCopied : 0) |
+                          (info.copied_promise ? kFlagCopiedPromise : 0) |
+                          (info.checks_lines_early ? kFlagChecksLinesEarly : 0) | info.priority << kPriorityShift);
+        encoder.put_long(static_cast<std::int64_t>(info.ensemble));
+        encode(out, info.recorded);
+        encode(encoder, info.history);
+        if (info.leader) encoder.put_int(static_cast<std::int32_t>(*info.leader));
     }
     return Bytes::copy_of(out);
 }
@@ -131,28 +126,23 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     if (in.failed()) return std::nullopt;
     decode_if_present(in, info.protocol);
     decode_if_present(in, info.config_version);
-    info.too_old = data.size() < kLearnerInfoBytes;
     const auto flags = get_extension(in);
     info.zabd = (flags & kFlagZabd) != 0;
+    info.too_old = info.zabd ? (flags & kFlagsOfLearners) != kFlagsOfLearners : data.size() < kLearnerInfoBytes;
+    if (!info.zabd) return info;
     info.no_history = (flags & kFlagNoHistory) != 0;
     info.mixed = (flags & kFlagMixed) != 0;
     info.provisional = (flags & kFlagProvisional) != 0;
     info.intact = (flags & kFlagIntact) != 0;
-    info.knows_alive = (flags & kFlagKnowsAlive) != 0;
     info.reconfigures = (flags & kFlagReconfigures) != 0;
     info.multi_address = (flags & kFlagMultiAddress) != 0;
-    info.keeps_timelines = (flags & kFlagTimelines) != 0;
     info.checks_lines = (flags & kFlagChecksLines) != 0;
-    info.keeps_former_lists = (flags & kFlagFormerLists) != 0;
-    info.has_keeper_operations = (flags & kFlagKeeperOperations) != 0;
     info.early_up_to_date = (flags & kFlagEarlyUpToDate) != 0;
     info.copied = (flags & kFlagCopied) != 0;
     info.copied_promise = (flags & kFlagCopiedPromise) != 0;
     info.checks_lines_early = (flags & kFlagChecksLinesEarly) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
-    if (info.zabd && in.rest().size() >= sizeof info.ensemble)
-        info.ensemble = static_cast<std::uint64_t>(in.get_long());
-    if ((flags & kFlagRecorded) == 0) return info;
+    info.ensemble = static_cast<std::uint64_t>(in.get_long());
     info.recorded = decode_recorded_epochs(in.rest());
     info.history = decoded_after_epochs<HistoryId>(in.rest());
     const auto after_history = in.rest().substr(std::min(in.rest().size(), 2 * sizeof(Epoch) + sizeof(HistoryId)));

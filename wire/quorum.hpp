@@ -12,7 +12,6 @@
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "wire/acl.hpp"
-#include "wire/alive.hpp"  // earlier releases declared Alive here
 #include "wire/opcodes.hpp"
 
 #include <array>
@@ -81,7 +80,7 @@ struct LearnerInfo {
     std::int64_t server = 0;
     std::int32_t protocol = kQuorumProtocol;
     std::int64_t config_version = 0;
-    bool too_old = false;  // it has sent no such version: ZooKeeper before 3.5
+    bool too_old = false;  // ZooKeeper before 3.5, or zabd before 0.6.0
     bool zabd = false;     // the sender is zabd: one ACK or COMMIT may cover several transactions
     // Only a zabd learner sends the rest, which describes that learner:
     bool no_history = false;  // its disk is empty or was corrupt: do not count it until it has synchronised
@@ -89,24 +88,19 @@ struct LearnerInfo {
     /// The learner's history begins with a snapshot that may contain uncommitted transactions. It cannot truncate
     /// these.
     bool provisional = false;
-    bool intact = false;         // its disk has everything that it ever acknowledged, even if that is nothing
-    bool knows_alive = false;    // it understands ALIVE, and answers it
-    std::uint64_t ensemble = 0;  // ensemble of its history. 0: it has no history, or does not know
-    bool reconfigures = false;   // it supports reconfiguration
-    bool multi_address = false;  // it accepts lines with several addresses
-    std::uint8_t priority = 0;   // zabd.leaderPriority
-    /// Up to the learner's current epoch. If present, the learner also understands the clocks in ALIVE.
-    std::optional<RecordedEpochs> recorded{};
-    HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
-    bool keeps_timelines = false;
-    bool checks_lines = false;           // it answers CHECKLINE, and reads lines with secure ports
-    bool keeps_former_lists = false;     // NEWLEADER may begin with them: see zab/member_lists.hpp
-    std::optional<ServerId> leader{};    // whom it has dialled; sent only with `recorded`
-    bool early_up_to_date = false;       // it wants UPTODATE before it has acknowledged NEWLEADER
-    bool has_keeper_operations = false;  // keeper.hpp. 0.5.0 has them too, but says so only in its reports
-    bool copied = false;                 // with no_history: it has a file copy of a history
-    bool copied_promise = false;         // its accepted epoch is that of a file copy
-    bool checks_lines_early = false;     // it answers CHECKLINE before it is synchronised, too
+    bool intact = false;               // its disk has everything that it ever acknowledged, even if that is nothing
+    std::uint64_t ensemble = 0;        // ensemble of its history. 0: it has no history, or does not know
+    bool reconfigures = false;         // it supports reconfiguration
+    bool multi_address = false;        // it accepts lines with several addresses
+    std::uint8_t priority = 0;         // zabd.leaderPriority
+    RecordedEpochs recorded{};         // up to the learner's current epoch
+    HistoryId history{};               // none: it takes its leader's
+    bool checks_lines = false;         // it answers CHECKLINE, and reads lines with secure ports
+    std::optional<ServerId> leader{};  // whom it has dialled
+    bool early_up_to_date = false;     // it wants UPTODATE before it has acknowledged NEWLEADER
+    bool copied = false;               // with no_history: it has a file copy of a history
+    bool copied_promise = false;       // its accepted epoch is that of a file copy
+    bool checks_lines_early = false;   // it answers CHECKLINE before it is synchronised, too
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -118,7 +112,7 @@ struct LeaderInfo {
     /// Up to the new epoch. If there are any, the leader also understands Revalidation::claim.
     RecordedEpochs recorded{};
     Lineage lineage{};                       // as the leader has stored it; sent only with the key
-    Timelines timelines{};                   // up to that of the new epoch; only for a learner that keeps them
+    Timelines timelines{};                   // up to that of the new epoch; only for a zabd learner
     std::chrono::seconds former_timeout{0};  // see HardState; sent only with the lineage
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
@@ -168,9 +162,5 @@ struct SessionValidity {
 };
 /// Data of an answer to PING: a sequence of SessionTouch without a count. An incomplete one at the end is ignored.
 [[nodiscard]] std::vector<SessionTouch> decode_touches(std::string_view data);
-
-// Earlier releases declared these here.
-using zabd::ClusterSecret;
-using zabd::kClusterSecretBytes;
 
 }  // namespace zabd::wire

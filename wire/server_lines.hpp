@@ -81,7 +81,7 @@ struct EnsembleLines {
     [[nodiscard]] std::set<ServerId> observers() const;
     /// Some line has more than one address.
     [[nodiscard]] bool has_further_addresses() const;
-    /// Some line has a secure client port, which ZooKeeper up to 3.9 and zabd up to 0.3.0 cannot read.
+    /// Some line has a secure client port, which ZooKeeper up to 3.9 cannot read.
     [[nodiscard]] bool has_secure_ports() const;
     friend bool operator==(const EnsembleLines&, const EnsembleLines&) = default;
 };

@@ -39,7 +39,7 @@ void ConsistencyCheck::on(const ReportReceived& received, Outputs& out) {
     const auto& [from, report] = received;
     reporting_.insert(from);
     reports_.on_report(from, report);
-    if (!start_ || !replica_.members().committed().membership.votes(from) || !reports_.is_about_us(from, report))
+    if (!start_ || !replica_.members().committed().membership.votes(from) || report.to != replica_.options().self)
         return;
     const auto had = position_of(start_->state, start_->last);
     if (!known_as(start_->state, report.receiver.ensemble) || includes(branch_of(had), branch_of(report.receiver)))

@@ -66,7 +66,7 @@ bool known_as(const HardState& state, std::int64_t id) {
 }
 
 void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders) {
-    // A leader without an id runs 0.2.0, or is about to name the history as we did.
+    // A leader without an id is about to name the history as we did.
     if (leaders.id != HistoryId::kNone || !wire::of_one_ensemble(state.secret, key)) state.lineage = leaders;
     state.secret = key;
 }

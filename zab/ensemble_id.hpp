@@ -1,12 +1,12 @@
-// Cluster IDs, which identify an entire history. They decide where timelines cannot (branches.hpp): with ZooKeeper and
-// releases before 0.4.0, before the first write after a restore, and if two timeline chains do not overlap.
+// Cluster IDs, which identify an entire history. They decide where timelines cannot (branches.hpp): with ZooKeeper, for
+// data of releases before 0.4.0, before the first write after a restore, and if two timeline chains do not overlap.
 //
-// - All releases announce the ensemble's number, which is part of the session key, if the key was marked when the
+// - A server announces the ensemble's number, which is part of the session key, if the key was marked when the
 //   ensemble formed. A server that was migrated in place from ZooKeeper's files announces 1. One that was ever in a
 //   mixed ensemble announces 0.
 // - Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A restore
 //   picks it at random. A migrated ensemble takes the number of its key, once a quorum has that key and no ZooKeeper
-//   server is a member. 0.2.0 neither stores nor announces this id.
+//   server is a member. Data of 0.2.0 lack this id.
 // - A server with neither id refuses to join an ensemble that never had a ZooKeeper server, unless it has that
 //   ensemble's key. It also refuses if the ensemble is more than kRestoreEpochGap ahead.
 // - Members that were restored from one state by several commands may have different ids. As long as one has logged

@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "base/log_record.hpp"
 #include "base/time.hpp"
+#include "wire/alive.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/member_report.hpp"
 #include "wire/quorum.hpp"
@@ -361,7 +362,6 @@ struct LearnerChanged {
     bool up_to_date = false;
     bool zabd = false;
     Zxid committed_known{};  // if up to date: it knows that all up to here is committed. COMMITs follow for the rest
-    bool has_keeper_operations = false;
 };
 /// The committed or the proposed membership has changed: see QuorumPeer::members().
 struct MembersChanged {};

@@ -86,7 +86,7 @@ private:
 ///           polls all voters, and leaves at once only if a quorum misses the leader too. If it cannot even reach a
 ///           quorum, no election could succeed. Then it keeps its role, so that a stall does not cost an epoch.
 /// Rules     A voter misses the leader if it says so, or if it follows another leader or none. An answer counts for
-///           kFresh. ZooKeeper's servers and older versions do not answer: with too many of them, sync_limit decides.
+///           kFresh. ZooKeeper's servers do not answer: with too many of them, sync_limit decides.
 /// Effects   none. Time is an argument.
 class PreVote {
 public:

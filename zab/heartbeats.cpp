@@ -26,16 +26,14 @@ void Heartbeats::send(wire::Alive alive, std::optional<ServerId> copy_to, std::v
     auto data = Bytes::copy_of(wire::encoded_alive(alive));
     out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, data}});
     const bool fits = wire::kHeartbeatMark.size() + data.size() <= wire::kNotificationBytesMax;
-    if (copy_to && peer_is_current() && fits) out.emplace_back(SendHeartbeat{*copy_to, std::move(data)});
+    if (copy_to && heard_peer() && fits) out.emplace_back(SendHeartbeat{*copy_to, std::move(data)});
 }
 
 void Heartbeats::receive(wire::Alive alive) {
-    if (alive.number > 0) {
-        peer_token_ = alive.token;
-        if (alive.number <= number_taken_) return;
-        number_taken_ = alive.number;
-        copies_.erase(copies_.begin(), copies_.upper_bound(number_taken_));
-    }
+    peer_token_ = alive.token;
+    if (alive.number <= number_taken_) return;
+    number_taken_ = alive.number;
+    copies_.erase(copies_.begin(), copies_.upper_bound(number_taken_));
     direct_ = std::move(alive);
 }
 

@@ -2,8 +2,7 @@
 //
 // - On the quorum link an ALIVE suffers head-of-line blocking behind earlier data. So a copy goes over the election
 //   link, and the receiver takes whichever comes first. Copies may get lost; the quorum link loses nothing.
-// - A copy counts only if it has the token that ALIVEs on this quorum link have. A peer that sends no token gets no
-//   copies.
+// - A copy counts only if it has the token that ALIVEs on this quorum link have. So copies begin once the peer has sent one.
 //
 // Order     next() returns no ALIVE twice, and none after a later one. It skips none that has a report of touched
 //           sessions, because the echo of a later one confirms that report.
@@ -20,16 +19,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string_view>
 #include <vector>
 
 namespace zabd::zab {
 
 /// The shortest interval between two ALIVEs. An idle core is stepped only every 100 ms, and then sends them less often.
 inline constexpr Millis kHeartbeatInterval{50};
-/// The payload of a learner's ALIVE while its disk is full, if the peer does not understand wire::Alive. Otherwise such
-/// a peer gets an empty payload.
-inline constexpr std::string_view kDiskFull = "full";
 
 class Heartbeats {
 public:
@@ -46,8 +41,8 @@ public:
     /// Call it after receive() and receive_copy(), until it returns nullopt.
     [[nodiscard]] std::optional<wire::Alive> next();
 
-    /// The peer reads all fields of wire::Alive, and accepts copies.
-    [[nodiscard]] bool peer_is_current() const { return peer_token_.has_value(); }
+    /// An ALIVE has come on the quorum link.
+    [[nodiscard]] bool heard_peer() const { return peer_token_.has_value(); }
 
 private:
     LinkId link_;
@@ -90,8 +85,6 @@ public:
         return alive;
     }
 
-    /// The peer sends its clock.
-    [[nodiscard]] bool exists() const { return peer_clock_.has_value(); }
     /// The peer has heard us at this time or later. nullopt: not yet.
     [[nodiscard]] std::optional<Instant> confirmed_at() const { return confirmed_at_; }
 

@@ -7,8 +7,7 @@
 //           with its epoch, and drop the former ones once it is established.
 // Why safe  This is joint consensus, with NEWLEADER as its record. Whoever still goes by a former list needs a promise
 //           from a server that has entered the later epoch, and discovery counts none from a newer history.
-// Format    A line "former=" for each former list, with spaces between its lines; then the newest list. Releases up to
-//           0.5.0 skip such lines in their data directory.
+// Format    A line "former=" for each former list, with spaces between its lines; then the newest list.
 #pragma once
 
 #include "wire/server_lines.hpp"

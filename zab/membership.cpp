@@ -13,6 +13,13 @@ namespace zabd::zab {
 
 std::string server_name(ServerId server) { return "server=" + std::to_string(static_cast<std::uint32_t>(server)); }
 
+std::string too_old_text(bool is_zabd) {
+    return is_zabd ? "runs a zabd before 0.6.0, which cannot share an ensemble with this one. Upgrade all members to "
+                     "0.6.0 first, or stop them all for the upgrade"
+                   : "runs ZooKeeper 3.4 or older, which cannot share an ensemble with zabd. Upgrade it to 3.5 or "
+                     "later first";
+}
+
 Membership::Membership(std::set<ServerId> voters, std::set<ServerId> observers)
     : voters_(std::move(voters)), observers_(std::move(observers)) {
     ZABD_ASSERT(!voters_.empty());

@@ -18,9 +18,8 @@ namespace zabd::zab {
 
 /// "server=2", for messages.
 [[nodiscard]] std::string server_name(ServerId server);
-/// Continues a sentence that begins with a server's name.
-inline constexpr const char* kTooOld =
-    "runs ZooKeeper 3.4 or older, which cannot share an ensemble with zabd. Upgrade it to 3.5 or later first";
+/// Why a peer of an old release is refused, with the remedy. Continues a sentence that begins with the server's name.
+[[nodiscard]] std::string too_old_text(bool is_zabd);
 
 class Membership {
 public:

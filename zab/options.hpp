@@ -62,8 +62,7 @@ struct Options {
 
     /// Without a leader, clients may read in read-only mode. So a partitioned member leaves its role.
     bool serves_read_only = false;
-    /// Random, and another at each start. 0: this server keeps no timelines, like releases before 0.4.0.
-    std::uint64_t timeline_seed = 0;
+    std::uint64_t timeline_seed = 1;  // random, and another at each start
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }

@@ -13,19 +13,18 @@ void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
     if (report.sender.epoch == 0) {
         peer.agrees.reset();  // it may come back with another tree
-    } else if (report.ids || from > self_) {
+    } else {
         peer.remembered = report.sender;
     }
     peer.report = report;
     peer.age_rounds = 0;
     if (const auto& memory = report.memory; memory.smallest != 0)
         relayed_budgets_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
-    keeper_support_[from] = std::ranges::count(report.with_keeper_operations, from) != 0;
+    keeper_support_[from] = true;
     for (const auto server : report.with_keeper_operations) keeper_support_.try_emplace(server, true);
 }
 
 void PeerReports::on_leaders_report(const wire::MemberReport& report) {
-    if (report.with_keeper_operations.empty()) return;  // its release knows nothing of them
     for (auto& [server, supports] : keeper_support_)
         if (server != self_ && !peers_.contains(server))
             supports = std::ranges::count(report.with_keeper_operations, server) != 0;
@@ -41,10 +40,10 @@ void PeerReports::next_round(Own own) {
     }
     // Without an id, the majority may have another history, and ours may be the only copy.
     const bool diverged = own_.position.ensemble != 0 && is_majority([](const Peer& peer) {
-                              return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
+                              return peer.agrees == false && peer.report.confirmed && !peer.report.corrupt;
                           });
     const bool replaceable =
-        own_.corrupt && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
+        own_.corrupt && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.corrupt; });
     rounds_to_repair_ = diverged || replaceable ? std::max(rounds_to_repair_ - 1, 0) : kRepairDelayRounds;
 }
 
@@ -69,8 +68,8 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 }
 
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
-    wire::MemberReport report{.sender = own_.position, .damaged = own_.corrupt, .memory = own_.memory};
-    report.ids = {self_, receiver};
+    wire::MemberReport report{
+        .sender = own_.position, .corrupt = own_.corrupt, .memory = own_.memory, .from = self_, .to = receiver};
     for (const auto& [server, supports] : keeper_support_)
         if (supports) report.with_keeper_operations.push_back(server);
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
@@ -96,11 +95,8 @@ std::uint64_t PeerReports::memory_capacity_of(ServerId server) const {
     return static_cast<std::uint64_t>(peer->second.report.memory.reach);
 }
 
-bool PeerReports::all_check_czxids(const std::set<ServerId>& servers) const {
-    return std::ranges::all_of(servers, [this](ServerId server) {
-        const auto peer = peers_.find(server);
-        return server == self_ || (peer != peers_.end() && peer->second.report.checks_czxids);
-    });
+bool PeerReports::all_have_reported(const std::set<ServerId>& servers) const {
+    return std::ranges::all_of(servers, [this](ServerId server) { return server == self_ || peers_.contains(server); });
 }
 
 bool PeerReports::has_keeper_operations(ServerId server) const {

@@ -2,10 +2,8 @@
 // (docs/internals/zab.md).
 //
 // - A report tells its receiver the receiver's last position that the sender knows, which exposes a rollback.
-// - An address may have passed to another member. So a position counts only if its member has said who it is: in its
-//   report, or in the hello that the server with the larger id sends.
 // - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
-// - Whether a server has Keeper's operations follows from its own last report. If this process has had none, the
+// - A server that reports is zabd, and so has Keeper's operations. If this process has had no report from it, the
 //   leader's word counts, then the hard state, and last the word of any other member, which may have been down for long.
 //
 // Effects   none. Time passes in rounds.
@@ -45,11 +43,6 @@ public:
     void next_round(Own own);
     [[nodiscard]] wire::MemberReport report_for(ServerId receiver) const;
 
-    /// Whether the receiver's position in the report is really ours.
-    [[nodiscard]] bool is_about_us(ServerId from, const wire::MemberReport& report) const {
-        return report.ids ? report.ids->receiver == self_ : from < self_;
-    }
-
     /// How many members had our digest, or another one, at the last zxid that could be compared.
     [[nodiscard]] std::size_t count(bool agreeing) const;
     /// The members with a different digest, each with the zxid of the comparison.
@@ -59,14 +52,10 @@ public:
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
     /// The size of the server's state plus its free memory, as last reported. 0 unless the server serves with this one.
     [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
-    /// Whether each of `servers` has announced czxid conditions in its last report, however long ago.
-    [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
+    /// Whether each of `servers` has reported, however long ago. ZooKeeper never does.
+    [[nodiscard]] bool all_have_reported(const std::set<ServerId>& servers) const;
     /// Whether the server is known to have the operations of wire/keeper.hpp.
     [[nodiscard]] bool has_keeper_operations(ServerId server) const;
-    /// Whether this process has had a report from the server, and the last one lacked them.
-    [[nodiscard]] bool reports_no_keeper_operations(ServerId server) const {
-        return peers_.contains(server) && !has_keeper_operations(server);
-    }
     [[nodiscard]] const KeeperSupport& keeper_support() const { return keeper_support_; }
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }

@@ -588,7 +588,7 @@ bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->replica.u
 Instant QuorumPeer::uptime() const { return impl_->replica.uptime(); }
 bool QuorumPeer::lagging() const { return impl_->lagging; }
 const Lag& QuorumPeer::lag() const { return impl_->replica.lag(); }
-bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->link().accepts_touches(); }
+bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->link().sends_heartbeats(); }
 bool QuorumPeer::serving() const { return impl_->serving; }
 Instant QuorumPeer::confirmed_at() const { return impl_->confirmed_at; }
 const wire::RecordedEpochs& QuorumPeer::recorded() const { return impl_->replica.recorded(); }

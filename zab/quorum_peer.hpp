@@ -76,7 +76,7 @@ public:
     /// Learner: our leader expects touched sessions through ReportTouches, and not in the answers to its PINGs.
     [[nodiscard]] bool reports_touches() const;
     /// The latest time at which we are known to have served in the ensemble's newest epoch, and to have been heard by
-    /// its leader (heartbeats.hpp). With peers that do not echo our clock it is an estimate. Initially it is the start
+    /// its leader (heartbeats.hpp). With ZooKeeper, which does not echo our clock, it is an estimate. Initially it is the start
     /// time.
     [[nodiscard]] Instant confirmed_at() const;
     /// The epochs up to our current one whose leaders have recorded attachments.

@@ -43,7 +43,6 @@ Epoch Replica::epoch_in_votes() const {
 
 void Replica::begin_timeline(Zxid first) {
     ZABD_ASSERT(first > history_.last());
-    if (options_.timeline_seed == 0) return leaders_timelines_.clear();
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so that successive ids do not look alike
     const bool sole_voter =
         members_.joint().voters().size() == 1 && (members_.fixed() || members_.latest().version().counter() == 0);

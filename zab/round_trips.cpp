@@ -30,17 +30,13 @@ void RoundTrips::Peer::add_sample(Instant now, Millis sample) {
     sampled_at = now;
 }
 
-void RoundTrips::on_report(Instant now, ServerId from, const std::optional<wire::ReportTiming>& timing) {
+void RoundTrips::on_report(Instant now, ServerId from, const wire::ReportTiming& timing) {
     auto& peer = peers_[from];
-    if (!timing) {
-        peer = {};
-        return;
-    }
-    peer.clock_offset = ClockEcho::bounded(timing->clock_ms) - now;
-    if (timing->echoes) peer.add_sample(now, now - ClockEcho::bounded(timing->echo_ms));
-    peer.reported.emplace();
-    for (const auto& [to, ms] : timing->round_trips)
-        if (const auto server = server_id(to)) peer.reported->emplace(*server, std::max(ms, 0));
+    peer.clock_offset = ClockEcho::bounded(timing.clock_ms) - now;
+    if (timing.echoes) peer.add_sample(now, now - ClockEcho::bounded(timing.echo_ms));
+    peer.reported.clear();
+    for (const auto& [to, ms] : timing.round_trips)
+        if (const auto server = server_id(to)) peer.reported.emplace(*server, std::max(ms, 0));
 }
 
 void RoundTrips::on_link_changed(ServerId server) {
@@ -75,7 +71,7 @@ bool RoundTrips::is_distant(ServerId server) const {
 std::optional<Millis> RoundTrips::to_quorum(ServerId voter, const Membership& membership) const {
     if (voter != self_ && !peers_.contains(voter)) return std::nullopt;
     std::set<std::pair<Millis, ServerId>> nearest_first{{Millis(0), voter}};
-    for (const auto& [server, time] : voter == self_ ? measured() : peers_.at(voter).reported.value_or(ByPeer{}))
+    for (const auto& [server, time] : voter == self_ ? measured() : peers_.at(voter).reported)
         nearest_first.emplace(time, server);
     std::set<ServerId> reached;
     for (const auto& [time, server] : nearest_first) {
@@ -100,8 +96,7 @@ std::optional<ServerId> RoundTrips::nearer_than(ServerId voter, const Membership
 }
 
 std::uint8_t RoundTrips::remoteness(ServerId voter, const Membership& membership) const {
-    const auto ignores_it = [&](const auto& entry) { return membership.votes(entry.first) && !entry.second.reported; };
-    if (std::ranges::any_of(peers_, ignores_it) || !nearer_than(voter, membership)) return 0;
+    if (!nearer_than(voter, membership)) return 0;
     return static_cast<std::uint8_t>(std::min<Millis::rep>(*to_quorum(voter, membership) / kDistant, 255));
 }
 

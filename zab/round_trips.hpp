@@ -28,8 +28,7 @@ public:
 
     explicit RoundTrips(ServerId self) : self_(self) {}
 
-    /// Without `timing`, the peer runs a release that knows no round trips.
-    void on_report(Instant now, ServerId from, const std::optional<wire::ReportTiming>& timing);
+    void on_report(Instant now, ServerId from, const wire::ReportTiming& timing);
     /// The peer may have restarted with another clock.
     void on_link_changed(ServerId server);
     [[nodiscard]] wire::ReportTiming timing_for(Instant now, ServerId receiver) const;
@@ -42,13 +41,12 @@ public:
     [[nodiscard]] std::optional<Millis> to_quorum(ServerId voter, const Membership& membership) const;
     /// The voter that is nearest to a quorum, if `voter` is remote.
     [[nodiscard]] std::optional<ServerId> nearer_than(ServerId voter, const Membership& membership) const;
-    /// to_quorum() of a remote voter in steps of 10 ms, else 0. Also 0 if a voter's release would ignore it, because
-    /// voters that rank differently delay an election.
+    /// to_quorum() of a remote voter in steps of 10 ms, else 0.
     [[nodiscard]] std::uint8_t remoteness(ServerId voter, const Membership& membership) const;
 
 private:
     struct Peer {
-        std::optional<ByPeer> reported;
+        ByPeer reported;
         std::optional<Millis> clock_offset;  // the clock in its last report, less ours at the arrival
         std::vector<Millis> samples;         // the newest last
         Instant sampled_at{};

@@ -34,7 +34,7 @@ struct ClientImage {
     bool keyed_password = false;
     std::vector<wire::Id> identities;
     std::vector<Watch> watches;
-    Keeper keeper{};  // no field of this record, which earlier releases read too
+    Keeper keeper{};  // no field of this record, because the handover has it in an optional tail
     static void fields(auto& self, auto&& visit) {
         visit(self.address, self.port, self.established_ms, self.session, self.timeout_ms, self.has_read_only_flag,
               self.accepts_read_only, self.keyed_password, self.identities, self.watches);

@@ -254,9 +254,7 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
         case kResuming:
             // The client's own closeSession may be the reason. Its replies are still due, and the last one disconnects.
             if (!open && has_submitted_close(client)) return;
-            // Before a hot restart, an earlier release may have granted more than the session has.
-            if (!open || client.dropped || core_.sessions.would_raise(client.session, client.timeout))
-                return replies_.close(client, out);
+            if (!open || client.dropped) return replies_.close(client, out);
             client.phase = kOpen;
             return order_.resume(client, out);
         default: return;

@@ -16,29 +16,34 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     if (of_member && payload.starts_with(wire::kHeartbeatMark))
         return core_.pipeline.step_zab(zab::HeartbeatReceived{frame.from, payload.substr(wire::kHeartbeatMark.size())},
                                        out);
-    if (const auto report = wire::cut_report(payload); report && of_member) {
-        if (report->ids && report->ids->sender != frame.from) {
-            out.items.emplace_back(WrongPeer{frame.from, report->ids->sender});
+    const auto report = wire::cut_report(payload);
+    auto notification = wire::decode_notification(payload);
+    if (report ? report->too_old : notification && notification->too_old()) {
+        too_old_.insert(frame.from);
+        return core_.log(Event::Kind::kPeerLacksFeature,
+                         zab::server_name(frame.from) + " " + zab::too_old_text(report.has_value()), out);
+    }
+    if (report || (notification && !notification->zabd)) too_old_.erase(frame.from);
+    if (report && of_member) {
+        if (report->from != frame.from) {
+            out.items.emplace_back(WrongPeer{frame.from, report->from});
             return;
         }
         core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
     }
-    auto notification = wire::decode_notification(payload);
     if (!notification) return;
     const bool votes_with_us =
         of_member && !core_.zab().stands_aside() && core_.zab().members().joint().votes(core_.options.zab.self);
     if (!votes_with_us && zab::might_found_ensemble(*notification) && core_.zab().hard_state().has_history)
         send_notice(frame.from, zab::data_notice(), frame.stranger, out);
     if (core_.pipeline.standalone()) return;
-    if (!notification->too_old())
-        return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
-    core_.log(Event::Kind::kPeerLacksFeature, zab::server_name(frame.from) + " " + zab::kTooOld, out);
+    core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
 }
 
 void ElectionMessages::send(const zab::SendNotification& send, Outputs& out) const {
     if (send.unauthenticated) return send_notice(send.to.front(), send.notification, true, out);
     const auto notification = wire::encoded_notification(send.notification);
-    for (const auto to : send.to) send_frame(to, notification, out);
+    for (const auto to : send.to) send_frame(to, too_old_.contains(to) ? std::string_view() : notification, out);
 }
 
 void ElectionMessages::send(const zab::SendHeartbeat& send, Outputs& out) {

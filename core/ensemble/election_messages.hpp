@@ -6,7 +6,8 @@
 // Rules     A report names its sender. If we have dialled another server, nothing of the frame counts. A heartbeat has
 //           the token of its quorum link instead.
 // Time      Once in each zab::kReportInterval, zab gets this member's digests, to report and compare them.
-// Errors    A malformed notification is ignored. A notification from a ZooKeeper that is too old gives an event.
+// Errors    A malformed notification is ignored. So is a peer whose release is too old, with an event. It gets no votes
+//           from us either, or it might elect a server that never hears of it.
 #pragma once
 
 #include "base/ids.hpp"
@@ -16,6 +17,7 @@
 #include "core/outputs.hpp"
 #include "zab/events.hpp"
 
+#include <set>
 #include <string_view>
 
 namespace zabd::core {
@@ -38,7 +40,8 @@ private:
 
     EnsembleContext core_;
     Instant report_at_;
-    bool corrupt_ = false;  // this server's files
+    std::set<ServerId> too_old_;  // by their last frame
+    bool corrupt_ = false;        // this server's files
     bool plaintext_ = false;
 };
 

@@ -16,7 +16,7 @@ using wire::PacketType;
 
 /// A ZooKeeper server sends no report, so the last one under its id may be of a zabd server that it has replaced.
 bool voters_check_czxids(const zab::QuorumPeer& zab) {
-    return !zab.hard_state().mixed() && zab.peer_reports().all_check_czxids(zab.members().joint().voters());
+    return !zab.hard_state().mixed() && zab.peer_reports().all_have_reported(zab.members().joint().voters());
 }
 
 }  // namespace

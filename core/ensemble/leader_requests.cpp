@@ -196,7 +196,7 @@ bool LeaderRequests::grant(const wire::Revalidation& revalidation, ServerId memb
     return true;
 }
 
-/// ZooKeeper applies a second createSession, and so does every release that announces czxid conditions. It makes the
+/// ZooKeeper and zabd apply a second createSession, but a server that we have not heard of may be too old. It makes the
 /// member where the session began take the session for its own, so the record of the attachment must follow.
 bool LeaderRequests::may_raise_timeouts() const {
     if (!core_.pipeline.proposer().has_log_space(LogUse::kWrite)) return false;
@@ -206,7 +206,8 @@ bool LeaderRequests::may_raise_timeouts() const {
     servers.insert(membership.observers().begin(), membership.observers().end());
     for (const auto& learner : zab.learners())
         if (learners_.is_zookeeper(learner.link)) servers.erase(learner.server);
-    return core_.pipeline.standalone() || (role_.records_attachments() && zab.peer_reports().all_check_czxids(servers));
+    return core_.pipeline.standalone() ||
+           (role_.records_attachments() && zab.peer_reports().all_have_reported(servers));
 }
 
 void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
@@ -259,11 +260,9 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
                                                                                   : ErrorCode::kSystemError;
 }
 
-/// ZooKeeper and earlier releases forward a multi unread. If it has Keeper's operations, they would garble the reply.
+/// ZooKeeper forwards a multi unread. If it has Keeper's operations, they would garble the reply.
 bool LeaderRequests::could_answer_multi(std::string_view body, const zab::PacketForCore& from) const {
-    return learners_.has_keeper_operations(from.link) ||
-           (!learners_.is_zookeeper(from.link) && core_.zab().peer_reports().has_keeper_operations(from.from)) ||
-           !znode::has_keeper_operation(body);
+    return !learners_.is_zookeeper(from.link) || !znode::has_keeper_operation(body);
 }
 
 /// ZooKeeper makes a local session global before its first ephemeral, and closes it without the leader.

@@ -8,9 +8,7 @@ namespace zabd::core {
 
 void LearnerAnswers::add(const zab::LearnerChanged& learner) {
     ZABD_ASSERT(!contains(learner.link));
-    learners_[learner.link] = {.committed_sent = learner.committed_known,
-                               .zabd = learner.zabd,
-                               .has_keeper_operations = learner.has_keeper_operations};
+    learners_[learner.link] = {.committed_sent = learner.committed_known, .zabd = learner.zabd};
 }
 
 void LearnerAnswers::remove(LinkId link) {
@@ -29,11 +27,6 @@ void LearnerAnswers::clear() {
 bool LearnerAnswers::is_zookeeper(LinkId link) const {
     const auto found = learners_.find(link);
     return found != learners_.end() && !found->second.zabd;
-}
-
-bool LearnerAnswers::has_keeper_operations(LinkId link) const {
-    const auto found = learners_.find(link);
-    return found != learners_.end() && found->second.has_keeper_operations;
 }
 
 void LearnerAnswers::note_committed(LinkId link, Zxid committed) {

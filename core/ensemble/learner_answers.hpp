@@ -28,7 +28,6 @@ public:
     /// The learner is a ZooKeeper server.
     [[nodiscard]] bool is_zookeeper(LinkId link) const;
     /// The learner has announced the operations of wire/keeper.hpp in its handshake.
-    [[nodiscard]] bool has_keeper_operations(LinkId link) const;
 
     /// The learner has been sent the COMMIT or INFORM for this zxid. Ignored if the link has no learner.
     void note_committed(LinkId link, Zxid committed);
@@ -51,7 +50,6 @@ private:
     struct Learner {
         Zxid committed_sent;
         bool zabd = true;
-        bool has_keeper_operations = false;
         std::deque<Answer> answers{};
         std::size_t syncs_unconfirmed = 0;
     };

@@ -1,7 +1,7 @@
 // The leader's side of flow control: a window for each member, and the requests that wait for its credit.
 //
-// Why       A current zabd learner keeps to its window by itself. ZooKeeper and older versions forward all that their
-//           own limits allow. Their links are still read, so that ACKs and pings arrive, and their requests wait here.
+// Why       A zabd learner keeps to its window by itself. ZooKeeper forwards all that its own limits allow. Its link
+//           is still read, so that ACKs and pings arrive, and its requests wait here.
 // Order     A member's requests keep their order. Of those that may go, the oldest goes first.
 // Use       This server's clients have the link LinkId::kNone.
 #pragma once

@@ -45,15 +45,15 @@ std::string why_unreadable(const EnsembleContext& core, const wire::EnsembleLine
         if (!next.servers.contains(server)) continue;
         if (first_addresses && (away || !found->multi_address))
             return "a line has several addresses, but " + zab::server_name(server) +
-                   " lacks multiAddress.enabled=true, runs an older version, or is not connected";
+                   " lacks multiAddress.enabled=true, or is not connected";
         if (first_secure_port && away)
             return "a line has a secure client port, but " + zab::server_name(server) +
-                   " is not connected, and might run a version that cannot read it";
+                   " is not connected, and might be ZooKeeper, which cannot read it";
     }
     for (const auto& one : connected)  // also those that join or leave get the lines
         if (first_secure_port && !one.checks_lines)
             return "a line has a secure client port, but " + zab::server_name(one.server) +
-                   " is ZooKeeper or an older version. Set secureClientPort in zoo.cfg instead";
+                   " is ZooKeeper. Set secureClientPort in zoo.cfg instead";
     return "";
 }
 
@@ -105,8 +105,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const EnsembleCo
     if (!core.options.zab.reconfig_enabled) return refuse(kReconfigDisabled);
     if (core.pipeline.standalone()) return refuse(kUnimplemented);
     if (const auto fixed = zab.learner_with_fixed_members())
-        return refuse(kReconfigDisabled,
-                      zab::server_name(*fixed) + " lacks reconfigEnabled=true, or runs an older version");
+        return refuse(kReconfigDisabled, zab::server_name(*fixed) + " lacks reconfigEnabled=true");
     if (in_progress) return refuse(kReconfigInProgress);
     const auto& members = zab.members().committed();
     if (request->config_version != -1 && std::cmp_not_equal(request->config_version, members.version().value))

@@ -17,13 +17,8 @@ bool RequestRouter::has_log_space_for(wire::OpCode op, std::size_t bytes) const 
     return !(forwarding_.leader_refuses() && core_.pipeline.proposer().log_space().limited());
 }
 
-/// An earlier release refuses Keeper's operations by itself, so they may go to a leader that has not reported yet.
-/// Its error may be Unimplemented, though, and only MarshallingError makes ClickHouse start a new session.
 bool RequestRouter::leader_can_parse(wire::OpCode op, std::string_view body) const {
-    if (role_.may_follow_zookeeper()) return znode::zookeeper_can_parse(op, body);
-    if (!is_keeper(op)) return true;
-    const auto leader = core_.zab().leader();
-    return leader && !core_.zab().peer_reports().reports_no_keeper_operations(*leader);
+    return !role_.may_follow_zookeeper() || znode::zookeeper_can_parse(op, body);
 }
 
 void RequestRouter::revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out) {

@@ -36,7 +36,7 @@ public:
     /// Whether the log has space for a write of so many bytes. A learner refuses a write itself only if its own disk
     /// and its leader's are both full, because each refusal by the leader is logged and uses up reserved space.
     [[nodiscard]] bool has_log_space_for(wire::OpCode op, std::size_t bytes) const;
-    /// For a learner. False if its leader is known to be ZooKeeper or an earlier release without this write.
+    /// For a learner. False if its leader may be ZooKeeper, and would not understand this write.
     [[nodiscard]] bool leader_can_parse(wire::OpCode op, std::string_view body) const;
     /// The leader's answer will be in revalidations().
     void revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out);

@@ -8,8 +8,8 @@
 namespace zabd::core {
 
 /// The new leader has given every session its full timeout. So a learner revalidates each session that misses
-/// heartbeats with the time that the session has left, and ignores the answer. It skips this if the leader is ZooKeeper
-/// or zabd 0.3.0, which would set that short timeout again whenever a report is overdue.
+/// heartbeats with the time that the session has left, and ignores the answer. It skips this if the leader is ZooKeeper,
+/// which would set that short timeout again whenever a report is overdue.
 void SessionUpkeep::begin_serving(AttachmentsSeen seen, Outputs& out) {
     auto& sessions = core_.sessions;
     sessions.begin_serving({.leads = role_.leads(), .saw_all_attachments = seen == AttachmentsSeen::kAll});

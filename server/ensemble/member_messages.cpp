@@ -30,9 +30,9 @@ void MemberMessages::on_link(ServerId peer, bool up) {
 
 bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
     if (!wire::is_piece(frame)) {
-        if (const auto report = wire::cut_report(frame)) {
-            announced_[peer] = report->takes_messages;
-            if (report->takes_messages) ask_for_keys(peer);
+        if (const auto report = wire::cut_report(frame); report && !report->too_old) {
+            announced_[peer] = true;
+            ask_for_keys(peer);
             plaintext_peers_.erase(peer);
             if (report->plaintext) plaintext_peers_.insert(peer);
         }
@@ -54,7 +54,7 @@ bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
 std::string_view MemberMessages::obstacle_of(ServerId peer) const {
     const auto found = announced_.find(peer);
     if (found == announced_.end()) return kNoLink;
-    return found->second ? "" : "it is ZooKeeper, or zabd before 0.3.0";
+    return found->second ? "" : "it is ZooKeeper, or has not reported yet";
 }
 
 void MemberMessages::send(wire::MemberMessage message, std::optional<ServerId> leader) {

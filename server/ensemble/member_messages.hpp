@@ -1,7 +1,6 @@
 // Carries requests and responses between members, over their election links. The core knows nothing of them.
 //
-// - A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and zabd
-//   before 0.3.0 never do.
+// - A member gets messages only over a connection on which it has sent a report. ZooKeeper never does.
 // - A message goes directly. Without a connection, as between two observers, the leader passes it on. No connection is
 //   dialled for a message.
 // - After each report of a peer, a member asks it for the TLS ticket keys that it lacks. So keys reach all members, and

@@ -45,8 +45,10 @@ QuorumPacket claim_for(const QuorumPacket& request) {
 }
 
 QuorumPacket echo_of(const QuorumPacket& alive) {
+    constexpr std::int64_t kBeyondTheLearners = 1'000'000;
     const auto own = wire::decode_alive(alive.data.view()).value();
-    const wire::Alive echo{.clock_ms = own.echo_ms, .echoes = true, .echo_ms = own.clock_ms};
+    const wire::Alive echo{
+        .clock_ms = own.echo_ms, .echoes = true, .echo_ms = own.clock_ms, .number = kBeyondTheLearners + own.number};
     return {.type = PacketType::kAlive, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded_alive(echo))};
 }
 

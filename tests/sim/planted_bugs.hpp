@@ -83,7 +83,7 @@ enum class Bug : std::uint8_t {
     kMembersNotSaved,   // a restart goes back to those of zoo.cfg (ZOOKEEPER-2865, 2819)
     kDeadlockOnChange,  // of the links for elections (ZOOKEEPER-2080)
     // of mishandled data
-    kNoTimelines,  // as in 0.3.0
+    kTimelinesForgotten,  // at each start, and in notifications
     kArchiveIgnored,
     kCopyUnrecognised,
 };
@@ -160,7 +160,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kVersionIgnored, "version-ignored"},
     BugName{Bug::kMembersNotSaved, "members-not-saved"},
     BugName{Bug::kDeadlockOnChange, "deadlock-on-change"},
-    BugName{Bug::kNoTimelines, "no-timelines"},
+    BugName{Bug::kTimelinesForgotten, "timelines-forgotten"},
     BugName{Bug::kArchiveIgnored, "archive-ignored"},
     BugName{Bug::kCopyUnrecognised, "copy-unrecognised"},
 };

@@ -189,11 +189,11 @@ TEST_CASE("a barrier that passes on the answer to an earlier one is found", "[pl
 
 TEST_CASE("without timelines or the archive, mishandled data break each promise", "[planted]") {
     auto c = GENERATE(values<Case>({
-        {Bug::kNoTimelines, 100, {"I-SPLIT"}},
-        {Bug::kNoTimelines, 100, {"I-KEEP"}},
-        {Bug::kNoTimelines, 200, {"I-MAJORITY"}},
-        {Bug::kNoTimelines, 600, {"I-LIVE"}},
-        {Bug::kNoTimelines, 200, {"assertion"}},
+        {Bug::kTimelinesForgotten, 100, {"I-SPLIT"}},
+        {Bug::kTimelinesForgotten, 100, {"I-KEEP"}},
+        {Bug::kTimelinesForgotten, 200, {"I-MAJORITY"}},
+        {Bug::kTimelinesForgotten, 600, {"I-LIVE"}},
+        {Bug::kTimelinesForgotten, 200, {"assertion"}},
         {Bug::kArchiveIgnored, 100, {"I-ARCHIVE"}},
     }));
     c.mishandled = true;

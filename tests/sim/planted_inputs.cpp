@@ -1,6 +1,7 @@
 #include "tests/sim/planted_inputs.hpp"
 
 #include "wire/election_packets.hpp"
+#include "wire/member_report.hpp"
 #include "wire/requests.hpp"
 
 #include <cstddef>
@@ -41,8 +42,15 @@ std::string frame_with_planted_bug(std::string_view frame, Planted planted) {
 }
 
 std::string vote_with_planted_bug(std::string payload, ServerId self, Planted planted) {
-    if (!planted.is(Bug::kVoteInflated)) return payload;
+    if (!planted.is(Bug::kVoteInflated) && !planted.is(Bug::kTimelinesForgotten)) return payload;
     auto notification = wire::decode_notification(payload);
+    if (planted.is(Bug::kTimelinesForgotten)) {
+        if (!notification || !notification->zabd) return payload;
+        notification->zabd->branch = {};
+        std::string_view frame = payload;
+        const auto report = wire::cut_report(frame);
+        return wire::encoded_notification(*notification) + (report ? wire::report_trailer(*report) : "");
+    }
     const bool own = notification && notification->leader == static_cast<std::int64_t>(self);
     if (!own || notification->zxid <= 0) return payload;
     notification->zxid += 10;

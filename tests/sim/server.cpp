@@ -188,7 +188,8 @@ Result<void> Server::recover() {
     auto state = opened->checkpoint;
     const auto stands_at = state.summary.zxid;
     options_.core.start = now().wall;
-    draw_release(opened->begin.hard_state);
+    options_.core.zab.timeline_seed = stage_.starts.next();
+    if (stage_.planted.is(Bug::kTimelinesForgotten)) opened->begin.hard_state.timelines.clear();
     look_at_archive(opened->begin, !inherited.empty());
     driver_ = std::make_unique<core::Driver>(options_.core, std::move(opened->begin), static_cast<Host&>(*this));
     std::set<Zxid> log;
@@ -223,15 +224,6 @@ Result<void> Server::recover() {
     execute_outputs();
     recovering_ = false;
     return {};
-}
-
-/// Releases before 0.4.0 do not read the stored timelines, so their first save erases them.
-void Server::draw_release(HardState& found) {
-    const bool old = stage_.starts.per_mille(options_.old_starts_per_mille);
-    options_.core.zab.timeline_seed = old ? 0 : stage_.starts.next();
-    if (!old) return;
-    stage_.trace.event("server {} keeps no timelines", number(id()));
-    found.timelines.clear();
 }
 
 void Server::look_at_archive(const core::Recovered& found, bool is_hot) {

@@ -59,7 +59,6 @@ struct ServerOptions {
     std::uint64_t sync_bytes_max = 0;
     std::uint64_t backlog_bytes_max = UINT64_MAX;  // see server::LeaderThrottle
     bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
-    std::uint64_t old_starts_per_mille = 0;  // run a release that keeps no timelines
     Duration turn_max{0};       // inputs that come up to so long after a batch share the next one. 0: each has its own
     Duration usual_fsync{0};    // see storage::CommitDelay
     bool certificates = false;  // each client presents one
@@ -208,7 +207,6 @@ private:
     void tick();
 
     Result<void> recover();
-    void draw_release(HardState& found);
     void look_at_archive(const core::Recovered& found, bool is_hot);
     void restore(const core::Input& input);
     void open_batch();

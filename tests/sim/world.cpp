@@ -156,7 +156,6 @@ void World::make_servers(std::size_t voters) {
     options.core.linearizable_reads = options_.racing_reads || options_.seed % 7 == 6;
     if (options_.crowded) crowd(random, options);
     if (options_.changes) options.store.checkpoint.age = Millis(3000);
-    if (stage_.starts.per_mille(250)) options.old_starts_per_mille = stage_.starts.between(50, 500);
     const bool only_voters = voters == 1 || options_.changes;
     const auto observers = options_.reconfigures ? 2 + random.below(2) : only_voters ? 0 : random.below(3);
     std::set<ServerId> voting, observing;

@@ -2,8 +2,7 @@
 // determines everything.
 //
 // - A world has a standalone server, or an ensemble of 3, 5 or 7 voters and up to two observers. With an operator, 1 or
-//   3 voters at first, and two or three servers that wait to become members. In one of four seeds some starts keep no
-//   timelines, as in a rolling upgrade from 0.3.0 or a downgrade.
+//   3 voters at first, and two or three servers that wait to become members.
 // - The servers of an ensemble start one after the other or all at once. Some voters may start late, so that the others
 //   have to form the ensemble without them.
 //

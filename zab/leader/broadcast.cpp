@@ -33,8 +33,7 @@ void Broadcast::add(Instant now, LearnerHandler& learner, Outputs& out) {
                                     .server = learner.server(),
                                     .up_to_date = true,
                                     .zabd = learner.info().zabd,
-                                    .committed_known = learner.feed().committed_known(),
-                                    .has_keeper_operations = learner.info().has_keeper_operations});
+                                    .committed_known = learner.feed().committed_known()});
 }
 
 // --- proposals -------------------------------------------------------------------------------------------------------

@@ -131,8 +131,7 @@ std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const
         if (!epoch_.established()) return against_leader(learner.name() + " has a newer membership");
         return against_learner("has a newer membership");
     }
-    // Versions without ALIVE take a leader that sends no key for a ZooKeeper server.
-    if (info.zabd && learner.exposed() && (info.no_history || !info.knows_alive))
+    if (info.zabd && learner.exposed() && info.no_history)
         return against_learner(
             "needs the key of session passwords, but connects without TLS: set sslQuorum=true there");
     return std::nullopt;
@@ -180,7 +179,7 @@ Epoch Discovery::first_recorded_epoch(Epoch chosen) const {
         if (known.first != 0 && known.last == replica_.hard_state().current_epoch) first = std::min(first, known.first);
     };
     consider(replica_.recorded());
-    for (const auto& [link, learner] : learners_) consider(learner.info().recorded.value_or(wire::RecordedEpochs{}));
+    for (const auto& [link, learner] : learners_) consider(learner.info().recorded);
     return first;
 }
 

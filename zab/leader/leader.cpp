@@ -23,7 +23,7 @@ std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId 
     if (*server == self) return "has our own server id: check myid on " + server_name(*server) + " and there";
     if (info.leader.value_or(self) != self)
         return "(" + server_name(*server) + ") has dialled " + server_name(*info.leader) + ", whose address leads here";
-    if (info.too_old) return "(" + server_name(*server) + ") " + kTooOld;
+    if (info.too_old) return "(" + server_name(*server) + ") " + too_old_text(info.zabd);
     if (accepted >= kEpochMax)
         return "(" + server_name(*server) + ") has accepted epoch " + std::to_string(accepted) +
                ", which is out of range";
@@ -112,7 +112,7 @@ void Leader::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
 
 void Leader::on(const Revoke& revoke) {
     auto* learner = learners_.find(revoke.link);
-    if (learner && learner->liveness().knows_its_lag() && learner->lag().recent() > Lag::kSlow)
+    if (learner && learner->info().zabd && learner->lag().recent() > Lag::kSlow)
         learner->liveness().revoke(revoke.revocations);
 }
 

@@ -24,7 +24,6 @@ void LearnerFeed::introduce(const wire::LearnerInfo& info, bool observes) {
     ZABD_ASSERT(stage_ == Stage::kIdle);
     zabd_ = info.zabd;
     reconfigures_ = info.reconfigures;
-    keeps_former_lists_ = info.keeps_former_lists;
     observes_ = observes;
 }
 
@@ -97,7 +96,7 @@ void LearnerFeed::send_newleader(Outputs& out) {
     const auto& members = replica_.members();
     members_sent_ = members.latest().version();
     send_members(out);
-    const auto text = (keeps_former_lists_ ? members.lists().former_text() : "") + members.announcement();
+    const auto text = (zabd_ ? members.lists().former_text() : "") + members.announcement();
     send(PacketType::kNewLeader, start_of(epoch_.number()), Bytes::copy_of(text), out);
 }
 

@@ -99,7 +99,6 @@ private:
     Stage stage_ = Stage::kIdle;
     bool zabd_ = false;
     bool reconfigures_ = false;  // the learner is zabd, and supports reconfiguration
-    bool keeps_former_lists_ = false;
     bool observes_ = false;
     bool defers_commits_ = false;
     Zxid cursor_;

@@ -80,12 +80,12 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     if (info_.zabd && !exposed_) ours.secret = state.secret;
     ours.lineage = state.lineage;
     ours.former_timeout = state.former_timeout;
-    if (info_.keeps_timelines) ours.timelines = replica_.leaders_timelines();
+    if (info_.zabd) ours.timelines = replica_.leaders_timelines();
     ours.mixed = state.mixed();
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
-    if (info_.recorded) ours.recorded = epoch_.recorded();
+    ours.recorded = info_.zabd ? epoch_.recorded() : wire::RecordedEpochs{};
     phase_ = Phase::kPromised;
-    // ALIVE comes first. A learner that has only LEADERINFO must take us for a release without heartbeats, so if we
+    // ALIVE comes first. A learner that has only LEADERINFO would expect no heartbeats, so if we
     // failed just then, it would wait for initLimit.
     send_alive(now, {confirmed_at}, out);
     send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
@@ -223,7 +223,7 @@ void LearnerHandler::ping(Outputs& out) {
 }
 
 void LearnerHandler::send_alive(Instant now, const QuorumContact& quorum, Outputs& out) {
-    if (!info_.knows_alive || phase_ == Phase::kStreaming) return;
+    if (!info_.zabd || phase_ == Phase::kStreaming) return;
     liveness_.send_alive(now, quorum, up_to_date() ? std::optional(server()) : std::nullopt, out);
 }
 
@@ -286,9 +286,9 @@ std::string LearnerHandler::why_lost(Instant now) const {
     const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
     if (liveness_.silent_for(now) > limit) return "has been silent" + for_too_long();
-    // A learner that knows its lag protects its clients by itself, so it only has to make progress.
+    // A zabd learner knows its lag, and protects its clients by itself, so it only has to make progress.
     const auto stalled = up_to_date() && !feed_.observes() ? replica_.uptime() - finished_at_ : Millis(0);
-    if ((liveness_.knows_its_lag() ? stalled : lag_.current()) > limit)
+    if ((info_.zabd ? stalled : lag_.current()) > limit)
         return "has not acknowledged the records after " + hex(finished_) + for_too_long();
     return "";
 }

@@ -10,8 +10,7 @@ namespace zabd::zab {
 
 void LearnerLiveness::introduce(const wire::LearnerInfo& info) {
     ZABD_ASSERT(pings_sent_ == 0);
-    knows_alive_ = info.knows_alive;
-    echoes_ = info.recorded.has_value();
+    zabd_ = info.zabd;
 }
 
 void LearnerLiveness::note_activity(Instant now) {
@@ -21,8 +20,7 @@ void LearnerLiveness::note_activity(Instant now) {
 }
 
 void LearnerLiveness::on_alive(std::string_view data) {
-    if (auto alive = wire::decode_alive(data)) return heartbeats_.receive(std::move(*alive));
-    disk_full_ = data == kDiskFull;
+    if (auto alive = wire::decode_alive(data)) heartbeats_.receive(std::move(*alive));
 }
 
 void LearnerLiveness::on_heartbeat(std::string_view data) {
@@ -41,12 +39,8 @@ void LearnerLiveness::count_answer() { pings_answered_ = std::min(pings_answered
 
 void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to,
                                  Outputs& out) {
-    ZABD_ASSERT(knows_alive_);
+    ZABD_ASSERT(zabd_);
     ZABD_ASSERT(quorum.confirmed_at <= now);
-    if (!echoes_) {
-        out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, {}}});
-        return;
-    }
     auto alive = echo_.next(now, quorum.confirmed_at);
     alive.committed = replica_.committed();
     alive.partitioned = quorum.partitioned;
@@ -56,14 +50,14 @@ void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::
 
 bool LearnerLiveness::heard_within(Instant now, Millis within) const {
     const auto silence = replica_.options().silence;
-    if (knows_alive_ && silence != Millis(0) && replica_.uptime() - heard_uptime_ > silence) return false;
+    if (zabd_ && silence != Millis(0) && replica_.uptime() - heard_uptime_ > silence) return false;
     return silent_for(now) <= within;
 }
 
-/// A learner that does not echo our clock counts when we have heard it. One without ALIVE only answers our PINGs.
+/// ZooKeeper only answers our PINGs.
 std::optional<Instant> LearnerLiveness::confirmed_at(Instant now) const {
-    if (echoes_) return echo_.confirmed_at();
-    return std::min(heard_ + (knows_alive_ ? Millis(0) : replica_.options().ping_interval()), now);
+    if (zabd_) return echo_.confirmed_at();
+    return std::min(heard_ + replica_.options().ping_interval(), now);
 }
 
 }  // namespace zabd::zab

@@ -1,6 +1,6 @@
 // The leader's view of one learner's liveness: when it was last heard, and which pings and heartbeats it has answered.
 //
-// Time      Any learner times out after a number of ticks. One that supports ALIVE sends ten heartbeats a second, so it
+// Time      Any learner times out after a number of ticks. A zabd learner sends ten heartbeats a second, so it
 //           counts as silent after Options::silence. That time is measured in Replica::uptime(), so that our own pauses
 //           do not count against the learner.
 // Order     A link is first in, first out, so the n-th answer belongs to the n-th ping. Surplus answers do not count.
@@ -34,7 +34,7 @@ public:
         note_activity(now);
     }
 
-    /// Records the capabilities from the learner's FOLLOWERINFO.
+    /// Records the learner's kind.
     void introduce(const wire::LearnerInfo& info);
     /// A packet has come, or a part of one.
     void note_activity(Instant now);
@@ -61,8 +61,6 @@ public:
     /// The number of the last ping.
     [[nodiscard]] std::uint64_t pings_sent() const { return pings_sent_; }
     [[nodiscard]] bool has_answered(std::uint64_t ping) const { return pings_answered_ >= ping; }
-    /// Our ALIVEs tell the learner what is committed, so it knows its own lag.
-    [[nodiscard]] bool knows_its_lag() const { return heartbeats_.peer_is_current(); }
     /// According to the learner's last ALIVE.
     [[nodiscard]] bool disk_full() const { return disk_full_; }
 
@@ -70,8 +68,7 @@ private:
     const Replica& replica_;
     LinkId link_;
     Heartbeats heartbeats_;
-    bool knows_alive_ = false;  // we send it ALIVE, and it answers
-    bool echoes_ = false;       // it also understands the clocks in ALIVE
+    bool zabd_ = false;  // we send it ALIVE, and it answers
     bool disk_full_ = false;
     ClockEcho echo_;
     std::vector<wire::Revocation> revocations_;

@@ -236,7 +236,6 @@ std::string Learners::why_cannot_rotate_key() const {
     for (const auto& [link, learner] : by_link_) {
         if (learner.phase() < LearnerPhase::kPromised) continue;
         if (!learner.up_to_date()) return learner.name() + " is still synchronising";
-        if (!learner.info().knows_alive) return learner.name() + " runs an older version";
         if (learner.exposed()) return learner.name() + " is connected without TLS";
         missing.erase(learner.server());
     }

@@ -31,7 +31,6 @@ void LeaderLink::note_activity(Instant now) {
 }
 
 void LeaderLink::on_alive(Instant now, std::string_view data, Outputs& out) {
-    sends_heartbeats_ = true;
     if (auto alive = wire::decode_alive(data)) heartbeats_->receive(std::move(*alive));
     process_heartbeats(now, out);
 }
@@ -54,15 +53,13 @@ void LeaderLink::process_heartbeats(Instant now, Outputs& out) {
 }
 
 void LeaderLink::send_alive(Instant now, Outputs& out) {
-    if (!sends_heartbeats_ || now - alive_sent_ < kHeartbeatInterval) return;
+    if (!sends_heartbeats() || now - alive_sent_ < kHeartbeatInterval) return;
     alive_sent_ = now;
-    if (!echo_.exists())
-        return send(PacketType::kAlive, Zxid{}, replica_.disk().full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
     heartbeats_->send(next_alive(now), leader_, out);
 }
 
 void LeaderLink::send_touches(Instant now, std::string_view touches, Outputs& out) {
-    ZABD_ASSERT(accepts_touches());
+    ZABD_ASSERT(sends_heartbeats());
     auto alive = next_alive(now);
     alive.touches.emplace(touches);
     heartbeats_->send(std::move(alive), leader_, out);
@@ -87,11 +84,10 @@ void LeaderLink::reject(const char* packet) {
     fail_by_leader(std::string("sent an unexpected or malformed ") + packet);
 }
 
-/// A leader that does not echo our clock counts from when we last heard it. One without ALIVE sends a packet only twice
-/// a tick.
+/// A ZooKeeper leader counts from when we last heard it, and sends a packet only twice a tick.
 Instant LeaderLink::confirmed_at(Instant now) const {
-    if (echo_.exists()) return echo_.confirmed_at().value_or(Instant::min());
-    return sends_heartbeats_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);
+    if (sends_heartbeats()) return echo_.confirmed_at().value_or(Instant::min());
+    return std::min(heard_ + replica_.options().tick / 2, now);
 }
 
 }  // namespace zabd::zab

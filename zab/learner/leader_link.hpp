@@ -39,7 +39,7 @@ public:
     /// The copy of an ALIVE from the election link. It proves nothing about the quorum link, so it does not reset the
     /// timeout.
     void on_heartbeat(Instant now, std::string_view data, Outputs& out);
-    /// Requires accepts_touches().
+    /// Requires sends_heartbeats().
     void send_touches(Instant now, std::string_view touches, Outputs& out);
     /// These two send only what is due.
     void send_alive(Instant now, Outputs& out);
@@ -54,9 +54,8 @@ public:
     /// kNone while we dial.
     [[nodiscard]] LinkId id() const { return id_; }
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
-    /// The leader sends ALIVE.
-    [[nodiscard]] bool sends_heartbeats() const { return sends_heartbeats_; }
-    [[nodiscard]] bool accepts_touches() const { return heartbeats_ && heartbeats_->peer_is_current(); }
+    /// The leader has sent ALIVE, so it is zabd.
+    [[nodiscard]] bool sends_heartbeats() const { return heartbeats_ && heartbeats_->heard_peer(); }
     /// The leader's newest ALIVE, which may have overtaken proposals.
     [[nodiscard]] const wire::Alive& last_alive() const { return last_alive_; }
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
@@ -72,7 +71,6 @@ private:
     const Replica& replica_;
     ServerId leader_;
     LinkId id_ = LinkId::kNone;
-    bool sends_heartbeats_ = false;
     Instant heard_;
     Instant heard_uptime_{};
     Instant alive_sent_{};

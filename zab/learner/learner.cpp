@@ -137,7 +137,7 @@ void Learner::tick(Instant now, bool serving, Outputs& out) {
 }
 
 /// A new link would be as slow, and meanwhile nobody would report our clients' sessions. But if this machine is slow,
-/// its clients are better off at another one. Without revocations, they could miss the loss of a lock for too long.
+/// its clients are better off at another one. ZooKeeper sends no revocations, so under it they could miss the loss of a lock for too long.
 void Learner::check_lag(Millis limit) {
     const auto now = replica_.uptime();
     local_lag_.measure(now,
@@ -145,7 +145,7 @@ void Learner::check_lag(Millis limit) {
     if (std::exchange(received_, replica_.history().last()) != replica_.history().last()) received_at_ = now;
     if (replica_.lag().current() <= limit) return;
     const bool only_link_is_slow = local_lag_.current() <= Lag::kSlow && now - received_at_ <= limit;
-    if (!only_link_is_slow || !link_.last_alive().revocations) link_.fail(replica_.lag_text());
+    if (!only_link_is_slow || !link_.sends_heartbeats()) link_.fail(replica_.lag_text());
 }
 
 /// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The timeout grows with the

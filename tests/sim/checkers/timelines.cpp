@@ -12,9 +12,7 @@ void TimelinesChecker::on_appended(ServerId server, Zxid zxid, const Timelines& 
     const auto writer = zab::writer_of(stored, zxid);
     const bool aged_out = stored.size() == kTimelinesMax && zxid < stored.front().first;
     const bool missing = writer == TimelineId::kNone && all_keep_timelines_ && !aged_out;
-    // An earlier release erases the timelines unawares with its first save, so it cannot wait for that.
-    const bool being_erased = asked.empty() && earlier_release_[server];
-    if (missing || (writer != zab::writer_of(asked, zxid) && !being_erased))
+    if (missing || writer != zab::writer_of(asked, zxid))
         violated("I-TIMELINE",
                  fmt::format("server {} logs {:#x} before its timeline is on disk", number(server), zxid.value));
     if (writer != TimelineId::kNone && writers_.try_emplace(zxid, writer).first->second != writer)
@@ -34,8 +32,6 @@ void TimelinesChecker::on_batch_end(const BatchEnd& end, const Model&) {
 }
 
 void TimelinesChecker::on_recovery(const Recovery& recovery, const Model&) {
-    earlier_release_[recovery.server] = recovery.options.zab.timeline_seed == 0;
-    if (earlier_release_[recovery.server]) all_keep_timelines_ = false;
     check_disk(recovery.server, recovery.disk, recovery.zxid);
 }
 

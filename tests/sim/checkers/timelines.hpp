@@ -1,7 +1,7 @@
 // I-FORK: a world with one history has no fork. No two branches that servers announce or have on their disks compare as
 // forked, however old one of them is.
 // I-TIMELINE: a record enters a log only when the timeline that wrote it is on that disk, and all servers name the same
-// one. Beside ZooKeeper and earlier releases they may name none.
+// one. Beside ZooKeeper they may name none.
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"
@@ -25,7 +25,6 @@ private:
     void check(ServerId server, const Branch& branch);
 
     bool all_keep_timelines_ = true;
-    std::map<ServerId, bool> earlier_release_;
     std::map<Zxid, TimelineId> writers_;
     std::map<ServerId, TimelineId> newest_stored_;
     std::vector<std::pair<ServerId, Branch>> seen_;

@@ -66,7 +66,6 @@ void World::make_members(std::size_t voters) {
     options.store.member = true;
     options.store.checkpoint.transactions = random.coin() ? 10 : 1000;
     options.sync_max = milliseconds(random.coin() ? 2 : 50);
-    if (stage_.planted.is(Bug::kNoTimelines)) options.old_starts_per_mille = 1000;
     for (const auto id : ids) {
         options.core.zab.self = id;
         options.core.zab.config_text = file_of(id, lines_of(grown_ ? std::set{ServerId{1}} : ids));

@@ -108,8 +108,6 @@ public:
     }
     /// While this is on, the second half of each snapshot never arrives.
     void cut_snapshots(bool on) { cuts_snapshots_ = on; }
-    /// From now on its reports do not announce Keeper's operations.
-    void pass_for_earlier_release(Number n) { earlier_releases_.insert(n); }
     /// A power cut, and a start from what was durable.
     void restart(Number n) {
         isolate(n);
@@ -230,11 +228,8 @@ private:
             due_.push_back({from, [id = sent.to, reached](Server& server) { server.step(ElectionLink{id, reached}); }});
         if (!reached) return;
         auto payload = bytes.substr(sent.begin, sent.size);
-        std::string_view rest = payload;
-        if (auto report = wire::cut_report(rest)) {
-            if (earlier_releases_.contains(from)) report->with_keeper_operations.clear();
-            payload = std::string(rest) + (reports_ == Reports::kAreLost ? "" : wire::report_trailer(*report));
-        }
+        if (std::string_view rest = payload; reports_ == Reports::kAreLost && wire::cut_report(rest))
+            payload.resize(rest.size());
         due_.push_back(
             {to, [id = id_of(from), payload](Server& server) { server.step(ElectionFrame{id, payload}); }, from});
     }
@@ -270,7 +265,6 @@ private:
     bool running_ = false;
     bool cuts_snapshots_ = false;
     Reports reports_;
-    std::set<Number> earlier_releases_;
 };
 
 inline std::size_t children(Server& server, const Server::Session& session, std::string_view path) {

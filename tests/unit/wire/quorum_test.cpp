@@ -81,20 +81,25 @@ TEST_CASE("what a learner says of itself has an extension only from zabd", "[wir
     const auto java = "0000000000000002 00010000 0000000100000007"_packed;
     CHECK(hex(encoded_info(info).view()) == java);
     info.zabd = true;
-    CHECK(hex(encoded_info(info).view()) == java + "7a616264 00000001"_packed);
+    const auto no_ids = std::string(48, '0');  // the ensemble, the recorded epochs and the history
+    CHECK(hex(encoded_info(info).view()) == java + "7a616264 00006a41"_packed + no_ids);
     info.no_history = true;
-    CHECK(hex(encoded_info(info).view()) == java + "7a616264 00000003"_packed);
+    CHECK(hex(encoded_info(info).view()) == java + "7a616264 00006a43"_packed + no_ids);
     info.mixed = info.provisional = true;
     const auto bytes = encoded_info(info);
-    CHECK(hex(bytes.view()) == java + "7a616264 0000000f"_packed);
+    CHECK(hex(bytes.view()) == java + "7a616264 00006a4f"_packed + no_ids);
     CHECK(decode_learner_info(bytes.view())->mixed);
     CHECK(decode_learner_info(bytes.view())->provisional);
     info.intact = true;
     info.ensemble = 9;
     const auto whole = encoded_info(info);
-    CHECK(hex(whole.view()) == java + "7a616264 0000002f 0000000000000009"_packed);
+    CHECK(hex(whole.view()) == java + "7a616264 00006a6f 0000000000000009"_packed + no_ids.substr(16));
     CHECK(decode_learner_info(whole.view())->intact);
     CHECK(decode_learner_info(whole.view())->ensemble == 9);
+    CHECK_FALSE(decode_learner_info(whole.view())->too_old);
+    auto of_0_5_0 = std::string(whole.view());
+    of_0_5_0[26] = 0x1a;
+    CHECK(decode_learner_info(of_0_5_0)->too_old);
 }
 
 TEST_CASE("a learner tells of a file copy, and a leader of the former timeout", "[wire][quorum]") {
@@ -197,7 +202,6 @@ TEST_CASE("a claim and recorded epochs follow what earlier versions read", "[wir
     const RecordedEpochs epochs{3, 5};
     const auto learner = decode_learner_info(encoded_info(LearnerInfo{.zabd = true, .recorded = epochs}).view());
     CHECK((learner->ensemble == 0 && learner->recorded == epochs));
-    CHECK_FALSE(decode_learner_info(encoded_info(LearnerInfo{.zabd = true, .ensemble = 9}).view())->recorded);
     for (const auto& secret : {std::optional<ClusterSecret>(), std::optional(ClusterSecret{})}) {
         const LeaderInfo info{.secret = secret, .withholds_secret = !secret, .recorded = epochs};
         CHECK(decode_leader_info(encoded_info(info).view())->recorded == epochs);

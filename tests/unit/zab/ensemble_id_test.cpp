@@ -60,7 +60,7 @@ TEST_CASE("cluster IDs tell the same history from a sibling and from a foreign o
         {"still mixed, and an ensemble that formed without us", {0, kNone, 11}, 77, kNone, kForeign},
         {"mixed, and a member that was away all that time", {0, kNone, 77}, 77, kNone, kSame},
         {"two migrated ensembles", {0, kOurs, 11}, 0, kOther, kForeign},
-        {"migrated, and a member that has no id yet, or runs 0.2.0", {0, kOurs, 11}, 0, kNone, kSame},
+        {"migrated, and a member that has no id yet", {0, kOurs, 11}, 0, kNone, kSame},
         {"migrated, and a member that joined afterwards", {0, kOurs, 11}, 1, kOurs, kSame},
         {"one backup, restored twice", {77, kOurs, 77}, 77, kOther, kForeign},
         {"the same, before we have logged anything", {77, kOurs, 77, true}, 77, kOther, kSibling},

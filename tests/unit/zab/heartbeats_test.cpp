@@ -42,16 +42,13 @@ TEST_CASE("a copy counts only for its own quorum link", "[zab][heartbeats]") {
     CHECK(taken("1bc2", 0, true) == "12");
 }
 
-TEST_CASE("a peer of 0.3.0 is understood, and gets no copies", "[zab][heartbeats]") {
-    constexpr std::size_t kOldBytes = 18;
-    const bool old = GENERATE(true, false);
-    const auto data = wire::encoded_alive({.clock_ms = 5, .token = 7, .number = 1});
+TEST_CASE("copies begin once the peer has sent an ALIVE", "[zab][heartbeats]") {
+    const bool heard = GENERATE(false, true);
     Heartbeats heartbeats({}, LinkId{1});
-    heartbeats.receive(wire::decode_alive(data.substr(0, old ? kOldBytes : data.size())).value());
-    CHECK(heartbeats.next().value().clock_ms == 5);
+    if (heard) heartbeats.receive({.token = 7, .number = 1});
     std::vector<Output> out;
     heartbeats.send({}, ServerId{2}, out);
-    CHECK(out.size() == (old ? 1 : 2));
+    CHECK(out.size() == (heard ? 2 : 1));
 }
 
 constexpr Instant at_ms(std::int64_t ms) { return Instant(Millis(ms)); }

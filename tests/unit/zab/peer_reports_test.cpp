@@ -36,12 +36,11 @@ std::string repairs(const std::string& members, Counter lag) {
 
 }  // namespace
 
-TEST_CASE("a member's own report of Keeper's operations overrules what others relay", "[zab]") {
+TEST_CASE("members relay who has Keeper's operations", "[zab]") {
     const ServerId one{1}, two{2}, three{3};
     PeerReports reports(one);
     const auto hear = [&](ServerId from, std::vector<ServerId> announced) {
         wire::MemberReport report;
-        report.ids = {from, one};
         report.with_keeper_operations = std::move(announced);
         const auto trailer = wire::report_trailer(report);
         std::string_view frame = trailer;
@@ -50,9 +49,6 @@ TEST_CASE("a member's own report of Keeper's operations overrules what others re
     };
     CHECK(hear(two, {two}) == std::vector{one, two});
     CHECK(hear(two, {two, three}) == std::vector{one, two, three});  // three is down
-    CHECK(hear(three, {}) == std::vector{one, two});                 // and was rolled back
-    CHECK(hear(two, {two, three}) == std::vector{one, two});
-    CHECK(hear(three, {three}) == std::vector{one, two, three});
 }
 
 TEST_CASE("what is stored of a member's operations gives way only to that member and to the leader", "[zab]") {
@@ -61,13 +57,12 @@ TEST_CASE("what is stored of a member's operations gives way only to that member
     PeerReports reports(one, {{three, stored}});
     const wire::MemberReport contrary{.with_keeper_operations = stored ? std::vector{two} : std::vector{two, three}};
     reports.on_report(two, contrary);
-    reports.on_leaders_report({});  // of 0.4.0
     CHECK(reports.has_keeper_operations(three) == stored);
     reports.on_leaders_report(contrary);
     CHECK(reports.keeper_support() == KeeperSupport{{one, true}, {two, true}, {three, !stored}});
-    reports.on_report(three, {.with_keeper_operations = {stored ? three : two}});
+    reports.on_report(three, {.with_keeper_operations = {three}});
     reports.on_leaders_report(contrary);
-    CHECK(reports.has_keeper_operations(three) == stored);
+    CHECK(reports.has_keeper_operations(three));
 }
 
 TEST_CASE("only the operations of the other members are saved, and only once", "[zab]") {

@@ -12,8 +12,7 @@ namespace {
 struct Triangle {
     void report(ServerId from, ServerId to, Millis takes) {
         const auto clock_of = [&](ServerId id) { return now + std::chrono::hours(std::to_underlying(id)); };
-        const auto bytes =
-            wire::report_trailer({.ids = {{from, to}}, .timing = members.at(from).timing_for(clock_of(from), to)});
+        const auto bytes = wire::report_trailer({.timing = members.at(from).timing_for(clock_of(from), to)});
         std::string_view frame = bytes;
         members.at(to).on_report(clock_of(to) + takes, from, wire::cut_report(frame).value().timing);
     }
@@ -65,16 +64,9 @@ TEST_CASE_METHOD(Triangle, "a member that is down counts for the quorum, and a r
     CHECK(third.remoteness(kThree, Membership({kOne, kThree})) == 0);
 }
 
-TEST_CASE_METHOD(Triangle, "no voter ranks as remote beside an earlier release", "[zab][round_trips]") {
-    exchange(7, Millis(2), Millis(70));
-    third.on_report(now, kTwo, std::nullopt);
-    CHECK(third.remoteness(kThree, voters) == 0);
-    CHECK_FALSE(third.is_distant(kTwo));
-}
-
 TEST_CASE_METHOD(Triangle, "impossible clocks give no round trip", "[zab][round_trips]") {
     const auto clock = GENERATE(std::numeric_limits<std::int64_t>::min(), std::numeric_limits<std::int64_t>::max());
-    for (int i = 0; i < 7; ++i) third.on_report(now += Millis(500), kOne, {{clock, true, clock, {{-1, -1}}}});
+    for (int i = 0; i < 7; ++i) third.on_report(now += Millis(500), kOne, {clock, true, clock, {{-1, -1}}});
     CHECK(third.timing_for(now, kOne).round_trips.empty());
 }
 

@@ -67,25 +67,6 @@ TEST_CASE("checkStat compares with the stat that the proposals in flight will le
     CHECK(last_reply(server, session).header.error == ErrorCode::kOk);
 }
 
-TEST_CASE("a write is not sent again to a new leader that lacks its operation", "[core][keeper]") {
-    Ensemble ensemble(3);
-    REQUIRE(ensemble.elect());
-    auto& follower = ensemble[1];
-    REQUIRE(ensemble.leader() == 3);
-    const auto session = follower.connect(40'000);
-    ensemble.delay(1, 3, true);
-    follower.ask(session, 1, OpCode::kCreateIfNotExists, Server::create_request("/keeper"));
-    follower.ask(session, 2, OpCode::kCreate, Server::create_request("/plain"));
-    ensemble.pass_for_earlier_release(2);
-    ensemble.isolate(3);
-    REQUIRE(ensemble.await([&] { return follower.pending(session) == 2; }));
-    REQUIRE(ensemble.leader() == 2);
-    CHECK(follower.next(session).header.error == ErrorCode::kMarshallingError);
-    CHECK(follower.next(session).header.error == ErrorCode::kOk);
-    CHECK_FALSE(follower.data_of(session, "/keeper"));
-    CHECK_FALSE(follower.data_of(session, wire::kFeatureFlagsPath));
-}
-
 // A reconfig can hand leadership to a member with which a follower has never exchanged a notification.
 TEST_CASE("writes do not wait for the first reports between a follower and its leader", "[core][keeper]") {
     Ensemble ensemble(3, default_options(), {}, Ensemble::Reports::kAreLost);

@@ -30,7 +30,7 @@ TEST_CASE("a forwarded write is in flight until it is applied or refused", "[cor
     CHECK(forwarding.window().writes() == 0);
 }
 
-TEST_CASE("czxid conditions are forwarded only while every voter announces them", "[core][forwarding]") {
+TEST_CASE("czxid conditions are forwarded only once every voter has shown that it is zabd", "[core][forwarding]") {
     MemberParts parts(options_of_three_voters());
     Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.revalidations, parts.syncs);
     parts.serve_as(zab::Role::kFollowing);
@@ -46,7 +46,6 @@ TEST_CASE("czxid conditions are forwarded only while every voter announces them"
     };
     CHECK(forwarded_after(ServerId{2}, {}) == plain);
     CHECK(forwarded_after(ServerId{3}, {}) == conditional);
-    CHECK(forwarded_after(ServerId{3}, {.checks_czxids = false}) == plain);
 }
 
 TEST_CASE("confirmations of syncs overlap, and an answer confirms only the oldest", "[core][forwarding]") {

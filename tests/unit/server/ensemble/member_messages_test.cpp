@@ -34,8 +34,7 @@ public:
         (*this)[one].on_link(ServerId(other), true);
         (*this)[other].on_link(ServerId(one), true);
         REQUIRE_FALSE((*this)[other].on_frame(ServerId(one), wire::report_trailer({})));
-        REQUIRE_FALSE(
-            (*this)[one].on_frame(ServerId(other), wire::report_trailer({.takes_messages = other_announces})));
+        REQUIRE_FALSE((*this)[one].on_frame(ServerId(other), other_announces ? wire::report_trailer({}) : "a vote"));
     }
     void travel() {
         for (; !frames.empty(); frames.pop_front()) {
@@ -94,7 +93,7 @@ TEST_CASE("a member that has not announced messages is sent none", "[server][mes
     talkers.connect(linked_to, 3, false);
     talkers[1].send(question_to(3), ServerId{2});
     talkers.travel();
-    CHECK(talkers.got[1] == refusal_by(3, "it is ZooKeeper, or zabd before 0.3.0"));
+    CHECK(talkers.got[1] == refusal_by(3, "it is ZooKeeper, or has not reported yet"));
     CHECK(talkers.got[3].empty());
 }
 
@@ -106,7 +105,7 @@ TEST_CASE("an announcement ends with its connection", "[server][messages]") {
     talkers[1].send(question_to(2), ServerId{2});
     CHECK(talkers.frames.empty());
     CHECK(talkers.got[1] ==
-          refusal_by(2, connected_again ? "it is ZooKeeper, or zabd before 0.3.0" : "it is not connected"));
+          refusal_by(2, connected_again ? "it is ZooKeeper, or has not reported yet" : "it is not connected"));
 }
 
 TEST_CASE("a message that lacks a piece is dropped, and the next one arrives", "[server][messages]") {

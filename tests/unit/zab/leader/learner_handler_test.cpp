@@ -13,7 +13,7 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
     using enum wire::PacketType;
     LeaderBench bench;
     bench.join({.server = 2, .zabd = true});
-    auto& late = bench.connect({.server = 3, .zabd = true, .knows_alive = true});
+    auto& late = bench.connect({.server = 3, .zabd = true});
     late.admit();
     late.send_leader_info(bench.now, bench.now, bench.out);
     late.acknowledge_epoch(Zxid::of(1, 2), false);
@@ -31,7 +31,7 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
 TEST_CASE("Z-82: a learner soon leaves a leader that falls silent after any of its first packets", "[zab][leader]") {
     LeaderBench leader;
     leader.join({.server = 2, .zabd = true});
-    auto& late = leader.connect({.server = 3, .zabd = true, .knows_alive = true});
+    auto& late = leader.connect({.server = 3, .zabd = true});
     late.admit();
     late.send_leader_info(leader.now, leader.now, leader.out);
     REQUIRE(leader.count<SendPacket>() == 2);

@@ -9,7 +9,7 @@ namespace {
 TEST_CASE("a pause of the leader is no silence of its learner", "[zab][leader]") {
     Bench bench;
     LearnerLiveness liveness(bench.replica, LinkId{2}, bench.now);
-    liveness.introduce({.knows_alive = true});
+    liveness.introduce({.zabd = true});
     bench.replica.advance_uptime(bench.now += Millis(5000));
     CHECK(liveness.heard_within(bench.now, Millis(10'000)));
     bench.wait(bench.replica.options().silence);

@@ -11,7 +11,7 @@ TEST_CASE("a learner sends ALIVE only to a leader that does", "[zab][learner]") 
     bench.wait(Millis(100));
     bench.link.send_alive(bench.now, bench.out);
     CHECK(bench.sent().empty());
-    bench.link.on_alive(bench.now, "", bench.out);
+    bench.link.on_alive(bench.now, wire::encoded_alive({.number = 1}), bench.out);
     bench.link.send_alive(bench.now, bench.out);
     CHECK(bench.sent() == Types{wire::PacketType::kAlive});
 }
