@@ -2,13 +2,12 @@
 // with its connection, session and watches. The clients notice nothing.
 //
 // Format    the descriptors go beside the bytes, in this order: the first listening socket, then each client's. The
-//           bytes are records in ZooKeeper's encoding, after a version number. Every later version of zabd must read
+//           bytes are records in ZooKeeper's encoding, after a version number. The next release must read
 //           format 1 (tests/unit/server/hot_restart/handover_test.cpp). In later formats a text with the first release
 //           that reads it follows the version, for the messages of earlier ones.
-//           If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
+//           If there are more listening sockets, their number follows. They are sent
 //           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
-//           If a client uses ClickHouse Keeper's extensions, each client's ClientImage::Keeper comes last, where 0.4.0
-//           does not look.
+//           If a client uses ClickHouse Keeper's extensions, each client's ClientImage::Keeper comes last.
 #pragma once
 
 #include "base/ids.hpp"
@@ -33,8 +32,8 @@ struct Handover {
     net::ListeningSockets listening;
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
-    wire::RecordedEpochs recorded{};      // after the clients. 0.2.0 neither writes nor reads them
-    std::string ticket_keys{};            // secret (net/tls/ticket_keys.hpp). After those, where 0.3.0 does not look
+    wire::RecordedEpochs recorded{};      // after the clients
+    std::string ticket_keys{};            // secret (net/tls/ticket_keys.hpp)
     std::vector<net::HandedPort> http{};  // a message of its own (http_ports.hpp)
 };
 

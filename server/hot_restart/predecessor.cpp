@@ -147,11 +147,12 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
         log_info("no server runs with this data directory: starting one");
         return std::nullopt;
     }
-    if (const auto why = why_unsupported(*holder); !why.empty()) return aborted(why);  // 0.2.0 would agree
-    auto link = LocalLink::connect(kSocketWithHttp, config.data_dir);
-    if (!link) link = LocalLink::connect(kSocket, config.data_dir);
+    auto link = LocalLink::connect(kHandoverSocket, config.data_dir);
     if (!link) {
-        log_info("process={} does not answer in this network namespace: starting if it ends", *holder);
+        log_info(
+            "process={} does not answer in this network namespace, or is a zabd before 0.6.0, which needs an ordinary "
+            "restart: starting if it ends",
+            *holder);
         return std::nullopt;
     }
     const auto peer = link->peer();

@@ -3,8 +3,9 @@
 //   new      connects to kPreloadSocket of the running server of the same data directory (Predecessor)
 //   running  refuses; or denies a preload; or holds its checkpoint and grants one (PreloadLease). It keeps serving
 //   new      reads checkpoint and log (storage/preload.hpp). Either side ends the preload by closing that connection
-//   new      connects to kSocket, which is the request for the clients
-//   running  refuses; or finishes its requests, closes its data (HotRestartSender), and sends its clients
+//   new      connects to kHandoverSocket, which is the request for the clients
+//   running  refuses; or finishes its requests, closes its data (HotRestartSender), and sends its HTTP
+//            ports (http_ports.hpp) and its clients
 //   new      opens the data and joins its ensemble, but leaves the clients' sockets alone (HotRestartReceiver)
 //   new      confirms when it serves, and only then uses the sockets. The old process exits
 //
@@ -14,11 +15,7 @@
 //           loses nothing which was acknowledged.
 //
 // - The old process may have to open what the new one has written, until the confirmation.
-// - All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload and
-//   kMoreSockets are new in 0.4.0.
-//   So an earlier successor keeps only the clients at the first address of the port's host name.
-// - From 0.6.0 on, the new process tries kSocketWithHttp before kSocket. There the HTTP ports come before the handover
-//   (http_ports.hpp). The old process closes them before the handover in any case, so the new one can bind any port.
+// - The old process closes its HTTP ports before the handover, so the new one can bind any port.
 #pragma once
 
 #include "server/config/config.hpp"
@@ -29,8 +26,7 @@
 
 namespace zabd::server::hot_restart {
 
-inline constexpr std::string_view kSocket = "zabd";  // see local_socket.hpp
-inline constexpr std::string_view kSocketWithHttp = "zabd-with-http";
+inline constexpr std::string_view kHandoverSocket = "zabd-with-http";  // see local_socket.hpp
 inline constexpr std::string_view kPreloadSocket = "zabd-preload";
 
 // A message is one of these bytes, and what the comment names.

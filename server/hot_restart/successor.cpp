@@ -46,10 +46,8 @@ Result<void> Successor::hand_over(Handover& handover, std::chrono::milliseconds 
 }
 
 LocalLink::Outcome Successor::send(Handover& handover) {
-    if (const auto http = std::exchange(handover.http, {}); takes_http_) {
-        ZABD_TRY(link_.send({&kHttpPorts, 1}));
-        ZABD_TRY(send_http_ports(link_, http));
-    }
+    ZABD_TRY(link_.send({&kHttpPorts, 1}));
+    ZABD_TRY(send_http_ports(link_, std::exchange(handover.http, {})));
     auto sent = link_.send({&kHandover, 1});
     if (sent) sent = link_.send_text(encoded_handover(handover));
     return sent ? link_.send_descriptors(descriptors_of(handover)) : sent;
@@ -95,16 +93,9 @@ LocalListener::OnLink if_eligible(const ServiceManager& service_manager, Success
 
 SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::filesystem::path& data_dir,
                                      const ServiceManager& service_manager, Handler on_preload, Handler on_handover) {
-    const auto with_http = [on_handover](Successor successor) {
-        successor.note_takes_http();
-        on_handover(std::move(successor));
-    };
     if (auto opened =
-            LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
+            LocalListener::open(io, kHandoverSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
         handovers_ = std::move(*opened);
-        handovers_with_http_ =
-            LocalListener::open(io, kSocketWithHttp, data_dir, if_eligible(service_manager, with_http))
-                .value_or(nullptr);
     } else {
         log_warning("hot restart is unavailable: {}", opened.error().where);
     }

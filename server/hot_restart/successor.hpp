@@ -25,8 +25,6 @@ public:
     /// Why the new process must not get the clients, regardless of this server's state. Empty: it may.
     [[nodiscard]] std::string objection() const;
 
-    /// It has connected to kSocketWithHttp.
-    void note_takes_http() { takes_http_ = true; }
     void refuse(const std::string& why) { send_message(kRefused, why); }
     void grant_preload() { send_message(kPreloadGranted, ""); }
     void deny_preload(const std::string& why) { send_message(kPreloadDenied, why); }
@@ -44,7 +42,6 @@ private:
 
     LocalLink link_;
     LocalLink::Peer peer_;
-    bool takes_http_ = false;
 };
 
 /// Why this process cannot be hot-restarted at all, given how it was started. Empty: it can.
@@ -61,7 +58,6 @@ public:
 
 private:
     std::unique_ptr<LocalListener> handovers_;
-    std::unique_ptr<LocalListener> handovers_with_http_;
     std::unique_ptr<LocalListener> preloads_;
 };
 

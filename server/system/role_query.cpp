@@ -44,8 +44,8 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     auto link = LocalLink::connect(kRoleSocket, data_dir);
     if (!link)
         return none(
-            "no server answers. Either none is running, or it is still loading its data, runs in another network "
-            "namespace, or is zabd 0.2.0 or earlier");
+            "no server answers. Either none is running, or it is still loading its data, or runs in another network "
+            "namespace");
     link->set_timeout(kRoleWaitMax);
     const auto role = link->receive_text();
     if (!role) return none("its server does not answer");

@@ -2,8 +2,8 @@
 // authentication.
 //
 // Format    The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
-//           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
-//           A third has the numbers of its ports, a line each. 0.5.0 sends none. A fourth has the warnings about
+//           second text has the ids of the port problems with which it has started, a line each.
+//           A third has the numbers of its ports, a line each. A fourth has the warnings about
 //           files that hang, a line each, and a fifth why it does not serve. 0.6.0 sends neither.
 #pragma once
 

@@ -61,7 +61,7 @@ TEST_CASE("format 1 of a handover is written and read as ever", "[server][hot_re
     CHECK(encoded_handover(*read) == format_1());
 }
 
-TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[server][hot_restart]") {
+TEST_CASE("the recorded epochs follow format 1", "[server][hot_restart]") {
     auto handover = example();
     handover.recorded = {3, 5};
     const auto bytes = encoded_handover(handover);
@@ -70,7 +70,7 @@ TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[se
     CHECK(decode_handover(format_1(), files(2))->recorded == wire::RecordedEpochs{});
 }
 
-TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[server][hot_restart]") {
+TEST_CASE("more listening sockets are announced in an optional tail", "[server][hot_restart]") {
     auto handover = example();
     handover.recorded = GENERATE(wire::RecordedEpochs{}, wire::RecordedEpochs{3, 5});
     const auto with_one = encoded_handover(handover);
@@ -83,7 +83,7 @@ TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[se
     CHECK(read.recorded == handover.recorded);
 }
 
-TEST_CASE("what clients use of Keeper's protocol is handed over where 0.4.0 does not look", "[server][hot_restart]") {
+TEST_CASE("what clients use of Keeper's protocol is handed over in an optional tail", "[server][hot_restart]") {
     using Keeper = core::ClientImage::Keeper;
     auto handover = example();
     const auto keeper = GENERATE(Keeper{}, Keeper{.wide_xids = true}, Keeper{.expected = true});
@@ -93,7 +93,7 @@ TEST_CASE("what clients use of Keeper's protocol is handed over where 0.4.0 does
     CHECK(decode_handover(bytes, files(2))->clients.front().client.keeper == keeper);
 }
 
-TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][hot_restart]") {
+TEST_CASE("ticket keys are handed over in an optional tail", "[server][hot_restart]") {
     auto handover = example();
     handover.ticket_keys = "keys";
     const auto bytes = encoded_handover(handover);
