@@ -66,7 +66,7 @@ struct VersionOptions {
     Millis timeout{0};
     bool null_data = false;  // for set(), as in CreateOptions
     /// kBadVersion also if the node has another czxid, because it was deleted and created again. Costs a sync. If the
-    /// client's server is ZooKeeper or a zabd before 0.4.0, this may be ignored.
+    /// client's server is ZooKeeper, this may be ignored.
     std::optional<Zxid> czxid{};
 };
 

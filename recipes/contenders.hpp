@@ -11,7 +11,7 @@
 //           No name is ordered in the same way by Curator and kazoo, so a contender that both must respect has two
 //           nodes, which one transaction creates: its own in Curator's form, and its twin,
 //             twin_c_<uuid>-__lock__-0000000000, or with __rlock__
-//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, never waits for a twin.
+//           Curator sorts a twin after all contenders, and this library never waits for a twin.
 //           kazoo and go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for
 //           that case. Until the twin is renamed, kazoo mistakes it for the holder, and its non-blocking acquire fails.
 //           So that not both fail, our contender then waits 200 ms, even with a time limit of zero.

@@ -218,14 +218,6 @@ private:
 
 }  // namespace
 
-std::optional<Past> Past::parse(std::string bytes) {
-    if (auto past = wire::decoded<Past>(bytes)) return past;
-    const auto rest = wire::encoded(HistoryId::kNone) + wire::encoded(std::vector<PastCounter>());
-    bytes += rest;
-    auto past = wire::decoded<Past>(bytes);
-    return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
-}
-
 Result<Past> read_past_subtree(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server) {
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");

@@ -64,7 +64,6 @@ struct Past {
     std::vector<PastNode> nodes_end;  // at zxid_end
     std::vector<PastChange> changes;  // the last kPastChangesMax between the two, oldest first
     std::int64_t changes_total = 0;
-    // 0.2.0 neither sends nor reads the rest.
     HistoryId history{};
     std::vector<PastCounter> counters;  // the peak values of those counters that have risen since the target
 
@@ -72,8 +71,6 @@ struct Past {
         visit(self.zxid, self.zxid_end, self.ancestors, self.nodes, self.nodes_end, self.changes, self.changes_total,
               self.history, self.counters);
     }
-    /// nullopt: incomplete.
-    static std::optional<Past> parse(std::string bytes);
 };
 
 struct PastQuery {

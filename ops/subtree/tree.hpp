@@ -36,7 +36,7 @@ struct FoundNode : ExportedNode {  // with an absolute path
     wire::Stat stat{};
 };
 
-/// ZooKeeper and 0.3.0 do not show containers and TTLs, so there these nodes read as persistent.
+/// ZooKeeper does not show containers and TTLs, so there these nodes read as persistent.
 [[nodiscard]] FoundNode found_node(Visit visit);
 
 /// Throws any error but NoNode and NoAuth, with this effect.

@@ -26,15 +26,10 @@ std::string cell_text(const Json& value, Cell cell) {
 
 boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
     const auto of_all = fmt::format("{}{}servers=all{}", target, target.contains('?') ? '&' : '?', more);
-    bool unavailable = false;
     try {
         co_return co_await http_get(endpoint, of_all);
-    } catch (const Unavailable&) {
-        unavailable = true;
-    } catch (const Failure& failure) {
-        if (failure.code() != kUsage) throw;
+    } catch (const Unavailable&) {  // NOLINT(bugprone-empty-catch): a handler cannot await
     }
-    if (!unavailable) co_return co_await http_get(endpoint, target);  // earlier releases refuse unknown parameters
     const auto own_copy = of_all + "&linearizable=false";
     auto answer = co_await http_get(endpoint, own_copy);
     answer["stale"] = true;

@@ -11,8 +11,8 @@
 
 namespace zabd::zabctl {
 
-/// Calls http_get() with servers=all and the parameters in `more`, each of which begins with &. If an older server
-/// rejects them, retries without. An operator needs these lists without a quorum too: the answer then has "stale": true.
+/// Calls http_get() with servers=all and the parameters in `more`, each of which begins with &. An operator
+/// needs these lists without a quorum too: the answer then has "stale": true.
 boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more = {});
 
 /// Names the members that have not contributed to the answer, and warns if it is stale.

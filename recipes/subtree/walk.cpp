@@ -241,7 +241,7 @@ private:
         if (slot.stage == Stage::kChildren)
             return "the connection was lost among the children of " + slot.visit.path + ": try again";
         return "cannot list the " + std::to_string(slot.visit.stat.num_children) + " children of " + slot.visit.path +
-               ": ZooKeeper and zabd 0.5.0 send all names in one reply, which must fit into the server's free memory "
+               ": ZooKeeper sends all names in one reply, which must fit into the server's free memory "
                "and the client's limit (jute.maxbuffer in zabctl.conf, reply_bytes_max in C++)";
     }
 

@@ -185,7 +185,7 @@ asio::awaitable<bool> WantedMembers::store(const View& view, std::string text) {
 }
 
 /// A refusal has no code. If it is for a voter that follows and has an election link, that voter does not know the
-/// question: it lacks the key, is ZooKeeper, or is zabd up to 0.5.0.
+/// question: it lacks the key, or is ZooKeeper.
 asio::awaitable<server::WantedFiles> WantedMembers::poll(std::set<ServerId> voters) {
     auto asking = services_.members.ask({voters.begin(), voters.end()}, WantedFileRequest());
     const auto gathered = co_await std::move(asking);

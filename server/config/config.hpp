@@ -215,7 +215,7 @@ struct Config {
     [[nodiscard]] bool is_from_reconfig(Zxid version) const {
         return core.zab.reconfig_enabled && version.counter() != 0;
     }
-    /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
+    /// Standalone, or an ensemble of one that cannot grow.
     [[nodiscard]] bool stays_standalone() const {
         return !ensemble || (ensemble->servers.size() == 1 && !core.zab.reconfig_enabled);
     }

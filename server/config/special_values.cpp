@@ -184,7 +184,7 @@ KeyValue as_peer_type(std::optional<bool>& is_observer) {
     return {parse};
 }
 
-/// Up to 0.2.0 every value was a warning, so none stops the start.
+/// No value stops the start.
 KeyValue as_observer_master_port(std::uint16_t& field) {
     const auto parse = [&field](KeyInput input) {
         const auto port = config_number(input.value);

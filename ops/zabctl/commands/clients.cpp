@@ -27,17 +27,6 @@ std::string sessions_table(const Json& sessions) {
                                  {"established_ms", "CONNECTED SINCE", Cell::kTime}});
 }
 
-/// Explains empty cells.
-void report_unknown_clients(const Output& output, const Json& answer, const Json& sessions) {
-    report_missing(output, answer);
-    // Up to 0.2.0 a server cannot ask the others, and its answer names no servers.
-    const auto explained = [](const Json& session) {
-        return session.contains("server") || session.value("connected", true);
-    };
-    if (!std::all_of(sessions.begin(), sessions.end(), explained))
-        output.message("zabctl: this server knows address, identities and watches of its own clients only");
-}
-
 class Sessions : public Command {
     std::size_t limit_ = kApiPageMax;
     std::string http_;
@@ -67,7 +56,7 @@ class Sessions : public Command {
         list["sessions"] = sessions;
         context.output.show(list, sessions.empty() ? "no sessions" : sessions_table(sessions));
         if (!cursor.empty()) report_truncated(context.output, list, "sessions", "--limit shows more");
-        report_unknown_clients(context.output, list, sessions);
+        report_missing(context.output, list);
     }
 
     /// A member may be missing from some pages only.
@@ -129,7 +118,7 @@ class OneSession : public Command {
             if (const auto total = session.value(name, Json()); total.is_number() && total.get<std::size_t>() > shown)
                 output.message(fmt::format("zabctl: {} of {} {} are shown", shown, total.dump(), name));
         }
-        report_unknown_clients(output, session, row);
+        report_missing(output, session);
     }
 };
 

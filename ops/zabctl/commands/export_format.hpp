@@ -5,7 +5,7 @@
 // Format    Paths are relative to the exported root, whose path is "". An open ACL is omitted. Null data are empty, with
 //           "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms". A node has "sequence_counter"
 //           if that is above its number of children. "source_stat" is written on request. It cannot be named "stat",
-//           by which earlier releases recognise the format of HTTP. The first line has "end_line": true, and the last
+//           by which a reader recognises the format of HTTP. The first line has "end_line": true, and the last
 //           is that of HTTP: {"end": true, "nodes": 2}.
 #pragma once
 

@@ -6,6 +6,7 @@
 #include "ops/zabctl/http_client.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/store/open.hpp"
+#include "wire/jute.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -112,7 +113,7 @@ private:
         std::string bytes;
         auto reading = http_read(endpoint, target, [&bytes](std::string_view piece) { bytes += piece; });
         co_await std::move(reading);
-        auto past = ops::past::Past::parse(std::move(bytes));
+        auto past = wire::decoded<ops::past::Past>(bytes);
         if (!past) throw Failure(kFailed, "the server's answer is incomplete");
         co_return std::move(*past);
     }

@@ -24,8 +24,8 @@ class StepDown : public Command {
         const auto leader = co_await find_leader(context);
         const auto& health = leader.probe.answer->health;
         if (!health)
-            throw Failure(kFailed, fmt::format("the leader {} runs ZooKeeper or an earlier zabd; restart it instead",
-                                               text_of(leader.host)));
+            throw Failure(kFailed,
+                          fmt::format("the leader {} runs ZooKeeper; restart it instead", text_of(leader.host)));
         const auto named = parse_server(context.settings.server).hosts;
         if (http_.empty() && std::ranges::count(named, leader.host.name, &client::Host::name) == 0)
             throw Failure(

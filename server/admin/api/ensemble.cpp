@@ -42,7 +42,7 @@ using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
 // --- member states ---------------------------------------------------------------------------------------------------
-// Each member reports its output of the four-letter word hlth over the peer link; 0.3.0 reports that of srvr. Only
+// Each member reports its output of the four-letter word hlth over the peer link. Only
 // members that do not answer there, such as ZooKeeper servers, are probed at their client ports.
 
 struct MemberReports {

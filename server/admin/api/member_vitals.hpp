@@ -1,5 +1,5 @@
 // What /api/v1/ensemble shows of a member besides its health record: memory, disk, recent delays, its last backup, and
-// when it last heard the other members. ZooKeeper and zabd up to 0.5.0 report none of it.
+// when it last heard the other members. ZooKeeper reports none of it.
 //
 // Time      Each time is by the clock of the member that reports it.
 #pragma once

@@ -61,7 +61,7 @@ std::string tag_of(const std::string& name) {
     return fmt::format("{:08x}{}", ::crc32_z(0, reinterpret_cast<const Bytef*>(name.data()), name.size()), kNamedMark);
 }
 
-/// An earlier release has not tagged its nodes, so there the data decide.
+/// 0.6.0 has not tagged its nodes, so there the data decide.
 asio::awaitable<std::vector<ContenderNodes>> contenders_of(client::Handle owner, std::string path, Worker worker) {
     constexpr std::size_t kUuidAt = 3, kMarkAt = 8;
     const auto all = co_await own_contenders(owner, path);

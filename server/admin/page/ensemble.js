@@ -149,7 +149,7 @@ export function fsyncOf({ vitals }) {
     return vitals.disk_slow ? badge(micros(vitals.fsync_us), 'warn') : micros(vitals.fsync_us);
 }
 
-/// ZooKeeper and earlier releases report only the average since their start, which hides an incident.
+/// ZooKeeper reports only the average since its start, which hides an incident.
 export function latencyOf({ vitals, latency_avg_ms }) {
     if (vitals) return latency(vitals.latency_us === null ? null : vitals.latency_us / 1000);
     return latency_avg_ms === null ? unknown() : `${latency(latency_avg_ms)} since start`;
