@@ -18,10 +18,7 @@ enum class ErrorKind {
     kNoSpace,      // no free disk space
     kInUse,        // held by another process
     kBadBlock,     // as kIo, for a block that the disk cannot read
-
-    kDamaged = kCorrupt,  // former name, which user programs still use
 };
-using Errc = ErrorKind;  // former name, which user programs still use
 
 /// `where` says what failed, and at which place: "zoo.cfg:12: tickTime=abc is not a number of ms".
 struct Error {

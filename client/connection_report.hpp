@@ -45,9 +45,6 @@ public:
     /// Sets the counters of connections.
     void add_counts(Counters& counters) const;
 
-    // The name of earlier releases.
-    void greeted(State state, SessionId session, Millis timeout) { established(state, session, timeout); }
-
 private:
     void set_error(const std::string& server, const std::string& why);
     void log(const std::string& line) const;

@@ -66,8 +66,6 @@ bool may_have_been_applied(const std::error_code& error) noexcept;
 /// True if the same request may succeed later without a change: the cause was the connection, the session, a missing
 /// quorum, the load, or a full disk or limit of the server. It knows the recipes' errors too.
 bool is_retryable(const std::error_code& error) noexcept;
-/// The name of earlier releases.
-inline bool may_pass(const std::error_code& error) noexcept { return is_retryable(error); }
 
 /// The exception of awaited and blocking operations: an error code, and a text that names operation, path and cause.
 ///

@@ -46,9 +46,6 @@ public:
         return true;
     }
 
-    // The name of earlier releases.
-    [[nodiscard]] bool has_come_before(Zxid zxid) { return is_duplicate(zxid); }
-
 private:
     struct Events {
         Zxid zxid;

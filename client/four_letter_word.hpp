@@ -53,11 +53,4 @@ private:
 /// Parses lines of "key<separator>value". The separator is ": " for "srvr" and "\t" for "mntr".
 [[nodiscard]] std::map<std::string, std::string> fields_of(std::string_view text, std::string_view separator);
 
-// The names of earlier releases.
-using WordAnswer = FourLetterWordReply;
-inline auto ask_word(Host host, std::string word, Millis timeout, std::optional<Tls> tls = {},
-                     std::size_t bytes_max = 1 << 20) {
-    return send_four_letter_word(std::move(host), std::move(word), timeout, std::move(tls), bytes_max);
-}
-
 }  // namespace zabd::client

@@ -110,10 +110,6 @@ public:
     /// Whether a request that was sent has no reply yet.
     [[nodiscard]] bool awaits_reply() const { return queue_.awaits_reply(); }
 
-    // The names of earlier releases.
-    [[nodiscard]] bool greeted() const { return established(); }
-    [[nodiscard]] bool over() const { return terminated(); }
-
 private:
     enum class Phase : std::uint8_t { kDown, kHandshake, kLoggingIn, kEstablished };
 

@@ -21,8 +21,6 @@ struct RequestDescription {
     std::vector<std::pair<wire::OpCode, std::string>> operations{};  // of a multi only
     Millis timeout{};
 };
-/// The name of earlier releases.
-using Asked = RequestDescription;
 
 /// The text of a Failure: "get /no/such: no such node", or for kCreateSession "no session with db1:2181 in 30 s:
 /// Connection refused". For a multi it names the operation that failed. `engine` is nullptr if the client no longer

@@ -31,13 +31,9 @@ void run_reported(const client::Handle& client, const boost::asio::any_io_execut
 /// An exception of the work is rethrown by that wait.
 boost::asio::awaitable<void> run_shielded(const boost::asio::any_io_executor& executor,
                                           boost::asio::awaitable<void> work);
-/// The name of earlier releases.
-inline constexpr auto& see_through = run_shielded;
 
 /// client::is_retryable(): whether a recipe retries after this error.
 [[nodiscard]] bool is_retryable(const boost::system::error_code& error);
-/// The name of earlier releases.
-[[nodiscard]] inline bool may_pass(const boost::system::error_code& error) { return is_retryable(error); }
 
 boost::asio::awaitable<void> pause_for(client::Millis time);
 

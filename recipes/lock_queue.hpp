@@ -131,12 +131,6 @@ boost::asio::awaitable<std::vector<Participant>> read_participants(client::Handl
 /// may ignore it.
 boost::asio::awaitable<void> request_revocation(client::Handle client, std::string path);
 
-// The names of earlier releases.
-using Contest = LockQueue;
-using ContestErrc = LockErrc;
-using ContestOptions = LockOptions;
-inline const std::error_category& contest_category() noexcept { return lock_category(); }
-
 }  // namespace zabd::recipes
 
 template <>

@@ -82,8 +82,6 @@ public:
     [[nodiscard]] bool is_retryable() const noexcept;
     /// True if the client cannot know whether the write took effect.
     [[nodiscard]] bool may_have_been_applied() const noexcept;
-    /// The name of earlier releases.
-    [[nodiscard]] bool may_pass() const noexcept { return is_retryable(); }
 
 private:
     Errc code_;
@@ -362,8 +360,6 @@ struct LockOptions {
     /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
 };
-/// The name of earlier releases.
-using ContestOptions = LockOptions;
 
 /// A fair distributed lock. It is not re-entrant: each acquire() is a separate contender.
 ///
