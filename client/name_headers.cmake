@@ -1,5 +1,5 @@
-# Writes our headers to ${headers}, as users' programs include them. Runs at installation, and when a parent project is
-# configured. ${boost_version} is that of the library, such as 1.81.0. Lists the originals in ${copied}.
+# Writes the public headers and what they include to ${headers}, as users' programs include them. Runs at installation, and
+# when a parent project is configured. ${boost_version} is that of the library, such as 1.81.0. Lists the originals in ${copied}.
 
 function(zabd_write_if_changed file text)        # what includes a header is compiled again when its time has changed
     if(EXISTS "${file}")
@@ -16,49 +16,23 @@ configure_file("${CMAKE_CURRENT_LIST_DIR}/requirements.hpp.in" "${headers}/requi
 
 # Here our headers include each other as "client/types.hpp"; where users have files of their own, they must say whose.
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH root)
+file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/public_headers.txt" wanted REGEX "^[a-z]")
 set(copied "")
-foreach(folder base wire client recipes client/testing)
-    file(GLOB names RELATIVE "${root}" "${root}/${folder}/*.hpp")
-    list(APPEND copied ${names})
-    foreach(name ${names})
-        file(READ "${root}/${name}" text)
-        string(REGEX REPLACE "#include \"(base|wire|client|recipes)/" "#include \"zabd/\\1/" text "${text}")
-        if(folder MATCHES "client|recipes")
-            string(REPLACE "#pragma once\n" "#pragma once\n#include \"zabd/requirements.hpp\"\n" text "${text}")
-        endif()
-        string(REPLACE client/testing/ testing/ name ${name})
-        zabd_write_if_changed("${headers}/${name}" "${text}")
-    endforeach()
-endforeach()
+while(wanted)
+    list(POP_FRONT wanted name)
+    list(APPEND copied ${name})
+    file(READ "${root}/${name}" text)
+    string(REGEX MATCHALL "#include \"[^\"]+" included "${text}")
+    list(TRANSFORM included REPLACE "#include \"" "")
+    list(APPEND wanted ${included})
+    list(REMOVE_ITEM wanted ${copied})
 
-# Every include path that was ever installed keeps working: a header that has moved leaves a forwarding header.
-function(zabd_forward_header old new)
-    zabd_write_if_changed("${headers}/${old}.hpp" "#pragma once\n\n#include \"zabd/${new}.hpp\"\n")
-endfunction()
-
-foreach(name assert big_endian bytes ids recent_max result summary time)
-    zabd_forward_header(wire/${name} base/${name})
-endforeach()
-zabd_forward_header(client/asked client/request_description)
-zabd_forward_header(client/failure client/error)
-zabd_forward_header(client/login client/sasl_login)
-zabd_forward_header(client/next_event client/watch)
-zabd_forward_header(client/rebalance client/host_rotation)
-zabd_forward_header(client/recreate client/composed)
-zabd_forward_header(client/request_frame client/request_maker)
-zabd_forward_header(recipes/contest recipes/lock_queue)
-zabd_forward_header(recipes/number_form recipes/counter)
-zabd_forward_header(recipes/queue_claim recipes/queue)
-zabd_forward_header(recipes/signal recipes/waiting)
-zabd_forward_header(wire/election wire/election_packets)
-
-# These types have also left their namespace.
-zabd_write_if_changed("${headers}/wire/node_image.hpp" [[
-#pragma once
-
-#include "zabd/base/state_images.hpp"
-
-namespace zabd::wire {
-using zabd::AclId, zabd::AclImage, zabd::NodeImage, zabd::NodeRecord, zabd::SessionImage, zabd::StateImages;
-}
-]])
+    string(REPLACE "#include \"" "#include \"zabd/" text "${text}")
+    string(REPLACE recipes/simple/ "" name ${name})
+    string(REPLACE client/testing/ testing/ name ${name})
+    if(name MATCHES "^(client|recipes|testing)/")
+        string(REPLACE "#pragma once\n" "#pragma once\n#include \"zabd/requirements.hpp\"\n" text "${text}")
+    endif()
+    zabd_write_if_changed("${headers}/${name}" "${text}")
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES "${headers}/${name}")
+endwhile()

@@ -13,12 +13,12 @@ find_package(nlohmann_json QUIET)
 set(headers ${PROJECT_BINARY_DIR}/include/zabd)
 set(boost_version ${Boost_VERSION})
 include(client/name_headers.cmake)
-configure_file(recipes/simple/zabd.hpp ${headers}/zabd.hpp COPYONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${copied})
 
 # zabd_library(<name> <patterns of source files>...)
 function(zabd_library name)
     file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
+    list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/base/base64.cpp)      # needs OpenSSL, and no client uses it
     add_library(zabd_${name} STATIC EXCLUDE_FROM_ALL ${sources})
     add_library(zabd::${name} ALIAS zabd_${name})
     set_target_properties(zabd_${name} PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
@@ -43,7 +43,7 @@ else()
     set_source_files_properties(client/security.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_WITHOUT_SECURITY)
 endif()
 
-zabd_library(testing client/testing/*.cpp)
+zabd_library(testing client/testing/*.cpp base/system/spawn_program.cpp)
 target_link_libraries(zabd_testing PUBLIC zabd_client)
 
 if(nlohmann_json_FOUND)
