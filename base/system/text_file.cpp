@@ -2,7 +2,6 @@
 
 #include "base/system/descriptor.hpp"
 #include "base/system/file_call.hpp"
-#include "base/text_decoder.hpp"
 
 #include <array>
 #include <cerrno>
@@ -28,15 +27,15 @@ Result<std::string> read_bytes(const std::filesystem::path& file) {
     return failure(ErrorKind::kBadConfig, "cannot be read: " + cause);
 }
 
-Result<std::string> read_text(const std::filesystem::path& file) {
+Result<std::string> read_text(const std::filesystem::path& file, LoneCr lone_cr) {
     const auto bytes = ZABD_TRY(read_bytes(file));
-    auto text = decode_text(bytes);
+    auto text = plain_text(bytes, lone_cr);
     if (!text) text.error().code = ErrorKind::kBadConfig;
     return text;
 }
 
 Result<std::string> read_first_line(const std::filesystem::path& file) {
-    const auto text = ZABD_TRY(read_text(file));
+    const auto text = ZABD_TRY(read_text(file, LoneCr::kKept));
     return text.substr(0, text.find_first_of("\r\n"));
 }
 

@@ -4,6 +4,7 @@
 //           its content.
 #pragma once
 
+#include "base/plain_text.hpp"
 #include "base/result.hpp"
 
 #include <filesystem>
@@ -13,8 +14,8 @@ namespace zabd {
 
 /// At most 256 MiB.
 [[nodiscard]] Result<std::string> read_bytes(const std::filesystem::path& file);
-/// The same, through the TextDecoder.
-[[nodiscard]] Result<std::string> read_text(const std::filesystem::path& file);
+/// The same, through plain_text().
+[[nodiscard]] Result<std::string> read_text(const std::filesystem::path& file, LoneCr lone_cr = LoneCr::kRefused);
 /// The first line of that text, without its end.
 [[nodiscard]] Result<std::string> read_first_line(const std::filesystem::path& file);
 

@@ -1,6 +1,6 @@
 #include "net/tls/store_contents.hpp"
 
-#include "base/text_decoder.hpp"
+#include "base/plain_text.hpp"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -42,9 +42,12 @@ Result<StoreContents> parse_pem(std::string_view text, const std::string& passwo
 Result<StoreContents> parse_any_format(std::string_view bytes, const std::string& password) {
     if (bytes.starts_with(kJksMagic)) return parse_jks(bytes, password);
     if (bytes.starts_with(kDerSequence)) return parse_pkcs12(bytes, password);
-    if (!bytes.starts_with(kJceksMagic)) return parse_pem(decode_text(bytes).value_or(""), password);
-    return failure(ErrorKind::kBadConfig,
-                   "is in the unsupported format JCEKS. Convert it with keytool -importkeystore -deststoretype PKCS12");
+    if (bytes.starts_with(kJceksMagic))
+        return failure(
+            ErrorKind::kBadConfig,
+            "is in the unsupported format JCEKS. Convert it with keytool -importkeystore -deststoretype PKCS12");
+    const auto text = plain_text(bytes);
+    return text ? parse_pem(*text, password) : failure(ErrorKind::kBadConfig, text.error().where);
 }
 
 }  // namespace

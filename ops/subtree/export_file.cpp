@@ -1,5 +1,6 @@
 #include "ops/subtree/export_file.hpp"
 
+#include "base/plain_text.hpp"
 #include "base/system/descriptor.hpp"
 
 #include <fmt/format.h>
@@ -13,16 +14,13 @@
 #include <fstream>
 #include <iostream>
 #include <sstream>
+#include <utility>
 
 namespace zabd::ops::subtree {
 namespace {
 
-using Block = std::array<char, 4096>;
-
-Result<std::string_view> read_block(std::istream& in, Block& block) {
-    in.read(block.data(), std::ssize(block));
-    if (in.bad()) return failure(ErrorKind::kIo, fmt::format("cannot read the export: {}", std::strerror(errno)));
-    return std::string_view(block.data(), static_cast<std::size_t>(in.gcount()));
+std::unexpected<Error> unreadable_export() {
+    return failure(ErrorKind::kIo, fmt::format("cannot read the export: {}", std::strerror(errno)));
 }
 
 /// nullptr: none can be created.
@@ -36,16 +34,16 @@ std::unique_ptr<std::iostream> unnamed_file() {
 }
 
 Result<std::unique_ptr<std::istream>> seekable_copy(std::istream& pipe) {
-    constexpr std::size_t kBlocksInMemory = (8 << 20) / sizeof(Block);
+    std::array<char, 4096> block{};
+    constexpr std::size_t kBlocksInMemory = (8 << 20) / sizeof block;
     std::unique_ptr<std::iostream> copy = std::make_unique<std::stringstream>();
-    Block block{};
     for (std::size_t blocks = 0; pipe && *copy; ++blocks) {
         if (auto file = blocks == kBlocksInMemory ? unnamed_file() : nullptr) {
             *file << copy->rdbuf();
             copy = std::move(file);
         }
-        const auto bytes = ZABD_TRY(read_block(pipe, block));
-        *copy << bytes;
+        if (pipe.read(block.data(), std::ssize(block)).bad()) return unreadable_export();
+        copy->write(block.data(), pipe.gcount());
     }
     if (!copy->flush())
         return failure(ErrorKind::kIo, fmt::format("cannot copy the export to a temporary file: {}. Set TMPDIR, or "
@@ -81,18 +79,17 @@ Result<std::optional<ExportedNode>> ExportFile::next() {
 void ExportFile::rewind() {
     in_->clear();
     in_->seekg(start_);
-    decoder_ = {};
+    at_start_ = true;
     reader_ = ExportReader(incomplete_);
 }
 
 Result<std::optional<std::string>> ExportFile::next_line() {
-    while (decoder_.needs_bytes()) {
-        Block block{};
-        const auto bytes = ZABD_TRY(read_block(*in_, block));
-        if (const auto fed = decoder_.feed(bytes, !*in_); !fed)
-            return failure(ErrorKind::kMalformed, "the export " + fed.error().where);
-    }
-    return decoder_.take_line();
+    std::string bytes;
+    if (std::getline(*in_, bytes).bad()) return unreadable_export();
+    if (in_->fail()) return std::nullopt;
+    auto line = plain_line(std::move(bytes), std::exchange(at_start_, false));
+    if (!line) return failure(ErrorKind::kMalformed, "the export " + line.error().where);
+    return *std::move(line);
 }
 
 }  // namespace zabd::ops::subtree

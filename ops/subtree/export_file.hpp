@@ -5,7 +5,6 @@
 // Errors    those of export_reader.hpp; kBadConfig if the file cannot be opened; kIo.
 #pragma once
 
-#include "base/text_decoder.hpp"
 #include "ops/subtree/export_reader.hpp"
 
 #include <istream>
@@ -37,7 +36,7 @@ private:
     std::streampos start_;
     std::string root_;
     Incomplete incomplete_;
-    LineDecoder decoder_;
+    bool at_start_ = true;
     ExportReader reader_;
 };
 

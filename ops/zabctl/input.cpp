@@ -1,7 +1,7 @@
 #include "ops/zabctl/input.hpp"
 
+#include "base/plain_text.hpp"
 #include "base/system/text_file.hpp"
-#include "base/text_decoder.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/job/processes.hpp"
 
@@ -22,7 +22,7 @@ std::string read_file(const std::string& name) {
 }
 
 std::string read_lines(const std::string& name) {
-    auto text = decode_text(read_file(name));
+    auto text = plain_text(read_file(name));
     if (!text) throw Failure(kFailed, name + " " + text.error().where);
     return *std::move(text);
 }

@@ -9,7 +9,7 @@ namespace zabd::zabctl {
 
 /// The bytes as they are, for a node's data.
 [[nodiscard]] std::string read_file(const std::string& name);
-/// Lines that a person wrote (base/text_decoder.hpp).
+/// Lines that a person wrote (base/plain_text.hpp).
 [[nodiscard]] std::string read_lines(const std::string& name);
 
 /// Whether standard input is a pipe with data, or a file that nobody has begun to read. Reads nothing. A pipe that is

@@ -73,7 +73,7 @@ public:
     }
 
     void add_file(const std::string& file) {
-        const auto text = read_text(file);
+        const auto text = read_text(file, LoneCr::kKept);
         if (!text) throw Failure(kUsage, file + ": " + text.error().where);
         const auto properties = parse_properties(*text, file);
         if (!properties) throw Failure(kUsage, properties.error().where);

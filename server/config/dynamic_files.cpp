@@ -59,7 +59,7 @@ bool is_about_members(std::string_view key, const Config& config) {
 }  // namespace
 
 Result<std::string> config_file_text(const fs::path& file) {
-    auto text = read_text(file);
+    auto text = read_text(file, LoneCr::kKept);
     if (!text) text.error().where.insert(0, file.string() + ": ");
     return text;
 }

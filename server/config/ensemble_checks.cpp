@@ -82,7 +82,7 @@ Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
     auto lines = read_dynamic_file(draft.dynamic_file);
     if (!lines) return failure(ErrorKind::kBadConfig, place + ": " + lines.error().where);
     draft.ensemble = std::move(*lines);
-    if (const auto written = parse_properties(read_text(draft.dynamic_file).value_or(""), draft.dynamic_file))
+    if (const auto written = parse_properties(config_file_text(draft.dynamic_file).value_or(""), draft.dynamic_file))
         warn_of_repeated_servers(*written, draft.dynamic_file, draft.config.warnings);
     return {};
 }

@@ -98,7 +98,7 @@ namespace {
 
 /// The first key in a file of Java's security properties that switches off protocols, ciphers or keys. Empty: none.
 std::string java_restriction_in(const std::string& file) {
-    const auto text = read_text(file).value_or("");
+    const auto text = read_text(file, LoneCr::kKept).value_or("");
     for (const auto& property : parse_properties(text, file).value_or(std::vector<Property>()))
         if (property.key.starts_with("jdk.") && property.key.contains(".disabled") && !property.value.empty())
             return property.key;

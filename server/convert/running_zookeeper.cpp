@@ -56,7 +56,7 @@ bool is_configured_for(const fs::path& process, const fs::path& data_dir) {
     };
     std::error_code ignored;
     if (fs::file_size(as_it_sees(word), ignored) > kZooCfgBytesMax) return false;  // also if it is no regular file
-    const auto lines = parse_properties(read_text(as_it_sees(word)).value_or(""), word);
+    const auto lines = parse_properties(read_text(as_it_sees(word), LoneCr::kKept).value_or(""), word);
     return lines && std::ranges::any_of(*lines, [&](const Property& line) {
                return line.key == "dataDir" && fs::equivalent(as_it_sees(line.value), data_dir, ignored);
            });

@@ -7,16 +7,17 @@ import subprocess
 import pytest
 
 import admin
+import harness
 import test_zabctl
 from admin_ensemble import AdminEnsemble
+from secured import JAAS, digest_section, zabctl
 from test_configuration import check
 from test_zabctl import FAILED, NO_NODE, USAGE, binary
 from waiting import SECONDS
 
 server, zk, base, ask = test_zabctl.server, test_zabctl.zk, test_zabctl.base, test_zabctl.ask
 
-each_encoding = pytest.mark.parametrize("encoding, newline", [
-    ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")])
+UTF_16, CR_ALONE = "is in UTF-16. Convert it with iconv", "has lines that end with CR alone"
 MEMBERS = "".join(f"server.{n}=127.0.0.{n}:28881:38881\n" for n in (1, 2, 3))
 
 
@@ -28,22 +29,50 @@ def checked(directory, lines, **environment):
 
 # --- zabd -------------------------------------------------------------------------------------------------------------
 
-@each_encoding
-def test_the_files_of_a_server_may_come_from_any_editor(tmp_path, certificates, encoding, newline):
-    files = {"myid": "2\n", "dynamic": MEMBERS, "token": admin.OPERATOR + "\n", "users": "ann:secret\n",
-             "key.pem": certificates.server.pem.read_text(), "java.env": "JVMFLAGS=-Dzookeeper.ssl.clientAuth=none\n",
+@pytest.fixture
+def files(tmp_path, certificates):
+    """Writes one of each kind, as Notepad does. The comments would hide the rest of a file that is taken for one line."""
+    texts = {"myid": "2\n", "dynamic": "# members\n" + MEMBERS, "token": f"{admin.OPERATOR}\n{admin.OPERATOR}2\n",
+             "users": "# users\nann:secret\n", "key.pem": certificates.server.pem.read_text(), "password": "secret\n",
+             "jaas": "// logins\n" + digest_section("Server", user_ben="secret"),
              "zoo.cfg": f"clientPortAddress=127.0.0.9\nclientPort=0\ndataDir={tmp_path}\ninitLimit=9\nsyncLimit=5\n"
                         f"dynamicConfigFile={tmp_path}/dynamic\nzabd.admin.operatorTokenFile={tmp_path}/token\n"
-                        f"zabd.sasl.usersFile={tmp_path}/users\nclient.portUnification=true\n"
-                        f"ssl.keyStore.location={tmp_path}/key.pem\n"}
-    for name, text in files.items():
-        (tmp_path / name).write_text(text, encoding, newline=newline)
+                        f"zabd.sasl.usersFile={tmp_path}/users\nclient.portUnification=true\n{JAAS}={tmp_path}/jaas\n"
+                        f"ssl.keyStore.location={tmp_path}/key.pem\nssl.keyStore.passwordPath={tmp_path}/password\n"
+                        "ssl.clientAuth=none\n"}
+    for name, text in texts.items():
+        (tmp_path / name).write_text(text, "utf-8-sig", newline="\r\n")
+    return texts
+
+
+@pytest.mark.parametrize("with_cr_alone", [[], ["zoo.cfg", "dynamic", "myid", "password"]])
+def test_the_files_of_a_server_may_have_crlf_and_a_byte_order_mark(tmp_path, files, with_cr_alone):
+    for name in with_cr_alone:
+        (tmp_path / name).write_text(files[name], newline="\r")
     done = check(tmp_path / "zoo.cfg")
     assert done.returncode == 0, done.stderr
     summary = re.sub(" +", " ", done.stdout)
     for line in ("127.0.0.9:0 TLS or plain", f"dataDir {tmp_path} (no data yet)", "myid 2",
                  "member server.1=127.0.0.1:28881"):
         assert line in summary
+
+
+@pytest.mark.parametrize("name, encoding, newline, cause", [
+    *[(name, "utf-16", "\r\n", UTF_16)
+      for name in ("zoo.cfg", "dynamic", "myid", "token", "users", "jaas", "key.pem", "password")],
+    *[(name, "utf-8", "\r", CR_ALONE) for name in ("token", "users", "jaas", "key.pem")]])
+def test_a_file_that_would_be_misread_is_refused_by_name(tmp_path, files, name, encoding, newline, cause):
+    (tmp_path / name).write_text(files[name], encoding, newline=newline)
+    done = check(tmp_path / "zoo.cfg")
+    assert done.returncode == 2 and re.search(f"{name}:? {cause}", done.stderr), done.stderr
+
+
+def test_a_password_in_latin_1_matches_beside_a_byte_order_mark_and_crlf(only_zabd, tmp_path):
+    (tmp_path / "users").write_bytes(b"\xef\xbb\xbfann:p\xe4ss\r\n")
+    with harness.zabd(tmp_path, {"zabd.sasl.usersFile": tmp_path / "users", "sessionRequireClientSASLAuth": "true"}) as own:
+        for password, matches in [(b"p\xe4ss", True), (b"p\xf6ss", False)]:
+            (tmp_path / "ann").write_bytes(b"\xef\xbb\xbfsasl-user=ann\r\nsasl-password=" + password + b"\r\n")
+            assert (zabctl(own.address, "--config", tmp_path / "ann", "ls", "/")[0] == 0) == matches
 
 
 @pytest.mark.parametrize("line, code, words", [
@@ -97,13 +126,30 @@ def test_status_and_settings_show_the_present(ask, tmp_path):
 
 # --- zabctl -----------------------------------------------------------------------------------------------------------
 
-@each_encoding
-def test_scripts_and_imports_may_come_from_any_editor(ask, zk, base, encoding, newline):
-    for name, words, text in [("a", [], f"create {base}/a\nset {base}/a é\n"),
-                              ("b", ["multi", "-f", "-"], f"create {base}/b\nset {base}/b é\n"),
-                              ("c", ["import", f"{base}/c"], '{"path": "", "data": "é"}\n{"path": "/d"}\n')]:
-        ask(*words, stdin=text.replace("\n", newline).encode(encoding))
+def inputs_of_zabctl(base):
+    return [("a", [], f"# first\ncreate {base}/a\nset {base}/a é"),
+            ("b", ["multi", "-f", "-"], f"create {base}/b\nset {base}/b é\n"),
+            ("c", ["import", f"{base}/c"], '{"path": "", "data": "é"}\n{"path": "/d"}\n')]
+
+
+def test_scripts_and_imports_may_have_crlf_and_a_byte_order_mark(ask, zk, base):
+    for name, words, text in inputs_of_zabctl(base):
+        ask(*words, stdin=text.replace("\n", "\r\n").encode("utf-8-sig"))
         assert zk.get(f"{base}/{name}")[0].decode() == "é"
+
+
+@pytest.mark.parametrize("encoding, newline, cause", [
+    ("utf-16", "\r\n", UTF_16), ("utf-16-le", "\n", UTF_16), ("utf-8", "\r", CR_ALONE)])
+def test_scripts_and_imports_that_would_be_misread_are_refused(ask, zk, base, encoding, newline, cause):
+    for (_, words, text), code in zip(inputs_of_zabctl(base), (USAGE, FAILED, FAILED)):
+        assert cause in ask(*words, stdin=text.replace("\n", newline).encode(encoding), code=code).err
+    assert zk.get_children(base) == []
+
+
+def test_settings_of_zabctl_in_utf_16_are_refused_by_name(ask, tmp_path):
+    file = tmp_path / "zabctl.conf"
+    file.write_text("sasl-user=ann\n", "utf-16")
+    assert f"{file}: {UTF_16}" in ask("ls", "/", options=["--config", file], code=USAGE).err
 
 
 def test_set_empties_a_node_only_if_it_is_told_to(ask, zk, base):

@@ -112,7 +112,7 @@ def test_an_intermediate_ca_of_ones_own(home, tmp_path, algorithm):
 
 def test_edits_and_credentials_reach_the_bundles(home):
     assert "own disks" in init("a")
-    (home / "zoo.cfg").write_text((home / "zoo.cfg").read_text() + "maxClientCnxns=0", "utf-16", newline="\r\n")
+    (home / "zoo.cfg").write_text((home / "zoo.cfg").read_text() + "maxClientCnxns=0", "utf-8-sig", newline="\r\n")
     assert "credentials" in init("--archive s3://b/zk", AWS_ACCESS_KEY_ID="brief", AWS_SESSION_TOKEN="token")
     assert "first" not in init("--archive s3://b/zk", AWS_ACCESS_KEY_ID="first")
     assert "keeps its AWS_ACCESS_KEY_ID" in init("--archive s3://b/zk", AWS_ACCESS_KEY_ID="second")

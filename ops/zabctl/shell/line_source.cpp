@@ -1,15 +1,16 @@
 #include "ops/zabctl/shell/line_source.hpp"
 
-#include "base/text_decoder.hpp"
+#include "base/plain_text.hpp"
 #include "client/as_value.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/shell/line_editor.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/read_until.hpp>
 #include <unistd.h>
 
-#include <array>
 #include <cstdio>
+#include <utility>
 
 namespace zabd::zabctl {
 namespace {
@@ -42,21 +43,21 @@ public:
 
 private:
     asio::awaitable<void> read_line(std::optional<std::string>& line) {
-        std::array<char, 16384> bytes{};
-        while (decoder_.needs_bytes()) {
-            if (decoder_.pending_bytes() > kLineBytesMax)
-                throw Failure(kUsage, "a line of standard input has more than 16 MiB");
-            const auto [error, size] = co_await input_.async_read_some(asio::buffer(bytes), client::kAsValue);
-            if (error && error != asio::error::eof) co_return;  // half a line may be another command
-            const auto text = decoder_.feed({bytes.data(), size}, error.failed());
-            if (!text) throw Failure(kUsage, "standard input " + text.error().where);
-        }
-        line = decoder_.take_line();
+        const auto buffer = asio::dynamic_buffer(pending_, kLineBytesMax);
+        const auto [error, size] = co_await asio::async_read_until(input_, buffer, '\n', client::kAsValue);
+        if (error == asio::error::not_found) throw Failure(kUsage, "a line of standard input has more than 16 MiB");
+        if (error && (error != asio::error::eof || pending_.empty())) co_return;  // half a line may be another command
+        const auto length = error ? pending_.size() : size - 1;
+        auto text = plain_line(pending_.substr(0, length), std::exchange(at_start_, false));
+        if (!text) throw Failure(kUsage, "standard input " + text.error().where);
+        pending_.erase(0, length + 1);
+        line = *std::move(text);
     }
 
     EventLoop& loop_;
     asio::posix::stream_descriptor input_;
-    LineDecoder decoder_;
+    std::string pending_;
+    bool at_start_ = true;
 };
 
 }  // namespace
