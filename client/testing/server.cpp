@@ -1,10 +1,10 @@
 #include "client/testing/server.hpp"
 
 #include "base/system/descriptor.hpp"
+#include "base/system/spawn_program.hpp"
 #include "client/blocking.hpp"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -85,19 +85,12 @@ void Server::start() {
     if (life_ >= 0) return;
     Pipe life;
     Pipe output;
-    const auto log = directory_ / "log";
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, life.out.get(), STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, output.in.get(), STDOUT_FILENO);
-    ::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    const auto config = directory_ / "zoo.cfg";
-    std::array<std::string, 8> words{"sh", "-c", kKeeper, "sh", program(), config.string(), "--port", port_};
-    std::array<char*, words.size() + 1> arguments{};
-    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
-    const int error = ::posix_spawn(&keeper_, "/bin/sh", &actions, nullptr, arguments.data(), environ);
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) throw std::system_error(error, std::generic_category(), "/bin/sh");
+    const auto keeper = spawn_program(
+        {.arguments = {"/bin/sh", "-c", kKeeper, "sh", program(), directory_ / "zoo.cfg", "--port", port_},
+         .redirections = {
+             {STDIN_FILENO, life.out.get()}, {STDOUT_FILENO, output.in.get()}, {STDERR_FILENO, directory_ / "log"}}});
+    if (!keeper) throw std::system_error(keeper.error(), std::generic_category(), "/bin/sh");
+    keeper_ = *keeper;
     life_ = client::open_private([&] { return life.in.release(); });
     output.in.close();  // so that read() reports the end when the server ends
     read_address(output.out.get());

@@ -1,7 +1,7 @@
 // `edit`: edits a node's data in the user's editor. The write fails if the data has changed meanwhile. The temporary
 // file is kept if it has changes that were not written.
-#include "base/arguments.hpp"
 #include "base/system/descriptor.hpp"
+#include "base/system/spawn_program.hpp"
 #include "base/utf8.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/command_failure.hpp"
@@ -14,7 +14,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
-#include <spawn.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -37,12 +36,11 @@ namespace asio = boost::asio;
 // glibc knows pidfds only from 2.36 on, so this file makes their system calls itself.
 constexpr int kWaitForPidfd = 3;  // P_PIDFD
 
-int spawn(std::vector<std::string>& words) {
-    const auto arguments = argument_pointers(words);
-    pid_t process = 0;
-    const int error = ::posix_spawnp(&process, arguments[0], nullptr, nullptr, arguments.data(), environ);
-    if (error) throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(error)));
-    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
+int spawn(const std::vector<std::string>& words) {
+    const auto process = spawn_program({.arguments = words});
+    if (!process)
+        throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(process.error())));
+    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, *process, 0));
     if (handle < 0)
         throw Failure(kCannotRun, fmt::format("cannot monitor {}: {}", words.front(), std::strerror(errno)));
     return handle;
@@ -52,7 +50,7 @@ int spawn(std::vector<std::string>& words) {
 class ChildProcess {
 public:
     /// Starts the program words[0], which is searched in PATH. Throws Failure (kCannotRun).
-    ChildProcess(const boost::asio::any_io_executor& executor, std::vector<std::string> words);
+    ChildProcess(const boost::asio::any_io_executor& executor, const std::vector<std::string>& words);
 
     /// Waits for the end of the process. Returns its exit code, or 128 + the signal that ended it, as shells do. May be
     /// called again after it was cancelled, but not after it has returned.
@@ -63,7 +61,7 @@ private:
     boost::asio::posix::stream_descriptor handle_;  // a pidfd, which becomes readable when the process ends
 };
 
-ChildProcess::ChildProcess(const asio::any_io_executor& executor, std::vector<std::string> words)
+ChildProcess::ChildProcess(const asio::any_io_executor& executor, const std::vector<std::string>& words)
     : handle_(executor, spawn(words)) {}
 
 asio::awaitable<int> ChildProcess::exited() {

@@ -1,10 +1,10 @@
 #include "storage/backup/store/child_program.hpp"
 
+#include "base/system/spawn_program.hpp"
 #include "base/text.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -40,12 +40,6 @@ std::size_t read_available(Descriptor& pipe, std::span<char> into) {
     return static_cast<std::size_t>(std::max<ssize_t>(count, 0));
 }
 
-std::vector<char*> pointers_to(std::vector<std::string>& words) {
-    std::vector<char*> pointers(words.size() + 1);
-    std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
-    return pointers;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<ChildProgram>> ChildProgram::start(ChildOptions options) {
@@ -62,32 +56,19 @@ Result<std::unique_ptr<ChildProgram>> ChildProgram::start(ChildOptions options) 
 }
 
 int ChildProgram::spawn(int input, int output, int messages) {
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    if (!options_.directory.empty()) ::posix_spawn_file_actions_addchdir_np(&actions, options_.directory.c_str());
-
-    posix_spawnattr_t attributes;
-    sigset_t signals;
-    ::posix_spawnattr_init(&attributes);
-    ::sigemptyset(&signals);
-    ::posix_spawnattr_setsigmask(&attributes, &signals);
-    ::sigaddset(&signals, SIGPIPE);
-    ::posix_spawnattr_setsigdefault(&attributes, &signals);
-    const int group = options_.stopping != nullptr ? POSIX_SPAWN_SETPGROUP : 0;
-    ::posix_spawnattr_setflags(&attributes, static_cast<short>(group | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF));
-
     std::vector<std::string> variables;
     variables.reserve(options_.variables.size());
     for (const auto& [name, value] : options_.variables) variables.emplace_back(name).append("=").append(value);
-    const int error = ::posix_spawnp(&process_, options_.arguments.front().c_str(), &actions, &attributes,
-                                     pointers_to(options_.arguments).data(), pointers_to(variables).data());
-    ::posix_spawnattr_destroy(&attributes);
-    ::posix_spawn_file_actions_destroy(&actions);
-    return error;
+    const auto process =
+        spawn_program({.arguments = options_.arguments,
+                       .environment = std::move(variables),
+                       .redirections = {{STDIN_FILENO, input}, {STDOUT_FILENO, output}, {STDERR_FILENO, messages}},
+                       .close_from = STDERR_FILENO + 1,
+                       .directory = options_.directory,
+                       .resets_signals = true,
+                       .has_own_group = options_.stopping != nullptr});
+    process_ = process.value_or(0);
+    return process ? 0 : process.error();
 }
 
 ChildProgram::~ChildProgram() {
