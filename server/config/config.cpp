@@ -264,8 +264,8 @@ Result<Config> parse_config(std::string_view text, const std::string& name, cons
     return parse_with_flags(text, name, overrides, {}).config;
 }
 
-Result<Config> read_config(const std::filesystem::path& file, const Overrides& overrides) {
-    return read_with_flags(file, overrides, [](const char*) { return nullptr; }).config;
+Result<Config> read_config(const std::filesystem::path& file, const Overrides& overrides, Scripts scripts) {
+    return read_with_flags(file, overrides, [](const char*) { return nullptr; }, scripts).config;
 }
 
 }  // namespace zabd::server

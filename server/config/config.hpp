@@ -13,6 +13,7 @@
 #include "net/sasl/options.hpp"
 #include "net/sasl/principal.hpp"
 #include "net/tls/options.hpp"
+#include "server/config/jvm_flags.hpp"
 #include "server/config/server_list.hpp"
 #include "storage/checkpoint/writer.hpp"
 #include "storage/layout.hpp"
@@ -238,7 +239,8 @@ struct Overrides {
 /// Parses the text of a file. `name` is the file's name in messages. Missing keys get ZooKeeper's defaults, not those
 /// of Config.
 Result<Config> parse_config(std::string_view text, const std::string& name, const Overrides& overrides = {});
-Result<Config> read_config(const std::filesystem::path& file, const Overrides& overrides = {});
+Result<Config> read_config(const std::filesystem::path& file, const Overrides& overrides = {},
+                           Scripts scripts = Scripts::kIfTrusted);
 
 /// The four-letter words that a server knows.
 /// Sorted.

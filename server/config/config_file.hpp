@@ -31,6 +31,6 @@ struct ConfigReading {
                                              std::span<const JvmFlag> flags);
 /// Reads the file, and flags from the environment and from scripts in the file's directory.
 [[nodiscard]] ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
-                                            const GetEnvironment& environment, Scripts scripts = Scripts::kRead);
+                                            const GetEnvironment& environment, Scripts scripts = Scripts::kIfTrusted);
 
 }  // namespace zabd::server

@@ -2,16 +2,15 @@
 
 #include "base/text.hpp"
 #include "server/config/key_sources.hpp"
-#include "server/config/script_reading.hpp"
 #include "server/config/script_running.hpp"
-#include "server/config/script_variables.hpp"
+#include "server/config/script_trust.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <span>
 #include <sstream>
 #include <string_view>
 #include <utility>
@@ -36,66 +35,83 @@ constexpr std::array kFlagVariables{"JAVA_TOOL_OPTIONS",
 
 using Flags = std::vector<JvmFlag>;
 
-Result<std::vector<std::filesystem::path>> scripts_in(const std::filesystem::path& directory, bool are_sourced) {
+/// False if there is nothing to run, as with an empty file or a link to /dev/null.
+Result<bool> is_script(const std::filesystem::path& file) {
+    const auto refuse = [&](std::string_view why) {
+        return failure(ErrorKind::kBadConfig,
+                       fmt::format("{} {}. It may set ZooKeeper's flags: correct that, or remove it",
+                                   printable(file.string()), why));
+    };
+    std::error_code error;
+    const auto status = std::filesystem::status(file, error);
+    const bool absent = status.type() == std::filesystem::file_type::not_found;
+    if (absent && std::filesystem::is_symlink(file, error)) return refuse("is a link to a file that does not exist");
+    if (absent || is_directory(status) || is_character_file(status)) return false;
+    if (!is_regular_file(status)) return refuse("cannot be read by this user");
+    return std::filesystem::file_size(file, error) != 0;
+}
+
+Result<std::vector<std::filesystem::path>> scripts_to_run(const std::filesystem::path& file, bool are_sourced) {
     std::vector<std::filesystem::path> scripts;
-    for (const std::string_view name : kScriptNames) {
-        if (are_sourced && name != "environment") continue;
-        const auto text = read_script_file(directory / name);
-        if (!text)
-            return failure(ErrorKind::kBadConfig,
-                           text.error().where + ". It may set ZooKeeper's flags: correct that, or remove it");
-        if (*text) scripts.push_back(directory / name);
+    for (const auto& script : scripts_beside(file)) {
+        if (are_sourced && script.filename() != "environment") continue;
+        const bool found = ZABD_TRY(is_script(script));
+        if (found) scripts.push_back(script);
     }
     return scripts;
 }
 
-Result<Flags> flags_of(const ScriptVariables& variables) {
-    Flags all;
-    for (const auto* name : kFlagVariables) {
-        const auto flags = ZABD_TRY(variables.flags_in(name));
-        all.insert(all.end(), flags.begin(), flags.end());
+Result<void> check_trusted(const std::vector<std::filesystem::path>& scripts) {
+    for (const auto& script : scripts) {
+        const auto open = first_writable_by_others({script}, ::geteuid());
+        if (open.empty()) continue;
+        return failure(ErrorKind::kBadConfig,
+                       fmt::format("{} may set ZooKeeper's flags, but zabd does not run it, because another user can "
+                                   "change {}. Run zabd as its owner, and let nobody else write it (chmod go-w). Or "
+                                   "add --run-scripts, if you trust that user",
+                                   printable(script.string()), printable(open.string())));
     }
-    return all;
+    return {};
 }
 
-Result<Flags> flags_by_running(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file) {
-    const auto values = ZABD_TRY(run_scripts({.configuration = file, .scripts = scripts, .variables = kFlagVariables}));
-    return flags_of(ScriptVariables([&](const char* name) { return values.at(name).c_str(); }));
+/// Splits at blanks, as the shell does that starts the JVM.
+Flags flags_in(const GetEnvironment& variables) {
+    Flags flags;
+    for (const auto* name : kFlagVariables) {
+        const char* value = variables(name);
+        std::istringstream words(value != nullptr ? value : "");
+        for (std::string word; words >> word;) flags.push_back({.text = word, .place = name});
+    }
+    return flags;
 }
 
-Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file,
-                               const GetEnvironment& environment) {
-    const auto directory = file.parent_path();
-    ScriptVariables variables([&](const char* name) -> const char* {
-        if (std::string_view(name) == "JAVA_OPTS") return nullptr;  // only Debian's script means ZooKeeper by it
-        if (std::string_view(name) == "ZOOCFG") return file.c_str();
-        return std::string_view(name) == "ZOOCFGDIR" ? directory.c_str() : environment(name);
-    });
-    Result<void> analyzed;
-    for (const auto& script : scripts)
-        if (analyzed) analyzed = analyze_script(script, variables);
-    auto flags = analyzed ? flags_of(variables) : std::unexpected(analyzed.error());
-    if (flags) return flags;
-    return failure(ErrorKind::kBadConfig,
-                   flags.error().where +
-                       ". zabd does not guess ZooKeeper's flags: start it with --run-scripts to "
-                       "let bash run the script, or set the keys in zoo.cfg and remove the line");
+Result<Flags> flags_after(const std::vector<std::filesystem::path>& scripts, const std::filesystem::path& file,
+                          bool asked_for) {
+    if (!asked_for) ZABD_TRY(check_trusted(scripts));
+    const auto values = ZABD_TRY(run_scripts(
+        {.configuration = file, .scripts = scripts, .variables = kFlagVariables, .checks_subshells = !asked_for}));
+    return flags_in([&](const char* name) { return values.at(name).c_str(); });
+}
+
+Flags flags_without_scripts(const GetEnvironment& environment) {
+    // Only Debian's script means ZooKeeper by JAVA_OPTS.
+    return flags_in(
+        [&](const char* name) { return std::string_view(name) == "JAVA_OPTS" ? nullptr : environment(name); });
 }
 
 /// If zoo.cfg is a link into ZooKeeper's directory, that has scripts too. They count only if they are linked as well.
 Result<void> check_no_script_is_left_behind(const std::filesystem::path& file) {
     std::error_code error;
     const auto target = std::filesystem::canonical(file, error);
-    for (const auto* name : kScriptNames) {
-        if (error || std::filesystem::exists(file.parent_path() / name, error)) continue;
-        const std::array script{target.parent_path() / name};
-        const auto flags = flags_by_reading(script, target, [](const char*) { return nullptr; });
-        if (flags && std::ranges::none_of(*flags, affects_zabd, &JvmFlag::text)) continue;
+    if (error) return {};
+    for (const auto& script : scripts_beside(target)) {
+        if (std::filesystem::exists(file.parent_path() / script.filename(), error)) continue;
+        if (!is_script(script).value_or(true)) continue;
         return failure(
             ErrorKind::kBadConfig,
             fmt::format("{} is a link, and {} beside its target may set ZooKeeper's flags. Link that too, or "
                         "put an empty {} beside the link",
-                        printable(file.string()), printable(script.front().string()), name));
+                        printable(file.string()), printable(script.string()), script.filename().string()));
     }
     return {};
 }
@@ -131,24 +147,31 @@ Flags unread_settings(const GetEnvironment& environment) {
 
 }  // namespace
 
-std::vector<std::filesystem::path> scripts_to_run(const std::filesystem::path& configuration, Scripts scripts) {
+std::vector<std::filesystem::path> scripts_beside(const std::filesystem::path& configuration) {
     std::error_code ignored;
     const auto directory = std::filesystem::absolute(configuration, ignored).parent_path();
     std::vector<std::filesystem::path> paths;
-    if (scripts == Scripts::kRun || std::filesystem::equivalent(directory, kServiceDirectory, ignored))
-        for (const auto* name : kScriptNames) paths.push_back(directory / name);
+    paths.reserve(kScriptNames.size());
+    for (const auto* name : kScriptNames) paths.push_back(directory / name);
     return paths;
+}
+
+bool scripts_are_asked_for(const std::filesystem::path& configuration, Scripts scripts) {
+    std::error_code ignored;
+    const auto directory = std::filesystem::absolute(configuration, ignored).parent_path();
+    return scripts == Scripts::kRun || std::filesystem::equivalent(directory, kServiceDirectory, ignored);
 }
 
 Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const GetEnvironment& environment,
                              Scripts scripts) {
     std::error_code ignored;
     const auto file = std::filesystem::absolute(configuration, ignored);
+    const bool are_sourced = environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr;
+    const auto found = ZABD_TRY(scripts_to_run(file, are_sourced));
     ZABD_TRY(check_no_script_is_left_behind(file));
-    const auto found = ZABD_TRY(scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr));
-    const bool runs = !scripts_to_run(file, scripts).empty();
     auto flags =
-        ZABD_TRY(runs && !found.empty() ? flags_by_running(found, file) : flags_by_reading(found, file, environment));
+        ZABD_TRY(found.empty() ? flags_without_scripts(environment)
+                               : flags_after(found, file, are_sourced || scripts_are_asked_for(file, scripts)));
     for (const auto& flag : flags) ZABD_TRY(check_plain(flag));
     std::ranges::move(unread_settings(environment), std::back_inserter(flags));
     // A word without a dash sets nothing. It stays only to be refused if it was meant to control access.

@@ -101,10 +101,7 @@ std::map<std::string, std::string> java_properties(const std::vector<Property>& 
     std::map<std::string, std::string> all;
     for (const auto& flag : flags) {
         auto [name, value] = name_and_value(flag.text);
-        if (!flag.certain)
-            all.erase(name);
-        else if (!name.empty())
-            all[name] = std::move(value);
+        if (!name.empty()) all[name] = std::move(value);
     }
     for (const auto& property : properties) all[std::string(kPropertyPrefix) + property.key] = property.value;
     return all;

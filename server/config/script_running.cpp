@@ -1,13 +1,13 @@
 #include "server/config/script_running.hpp"
 
-#include "base/arguments.hpp"
 #include "base/assert.hpp"
 #include "base/system/descriptor.hpp"
+#include "base/system/spawn_program.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,6 +17,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <iomanip>
 #include <iterator>
 #include <sstream>
 #include <string_view>
@@ -31,9 +32,22 @@ constexpr int kAnswerDescriptor = 3;
 constexpr int kTraceDescriptor = 4;
 constexpr std::size_t kAnswerBytesMax = 4 << 20;
 constexpr std::chrono::milliseconds kShellPoll{2};
-constexpr std::string_view kFatalMessages[] = {"Permission denied", "No such file or directory", "command not found",
-                                               "syntax error", "unexpected EOF"};
+constexpr std::string_view kFatalMessages[] = {"Permission denied",
+                                               "No such file or directory",
+                                               "command not found",
+                                               "syntax error",
+                                               "unexpected EOF",
+                                               "bad substitution",
+                                               "not a valid identifier",
+                                               "readonly variable",
+                                               "a command in a subshell fails"};
 constexpr std::string_view kReadingCommands[] = {".", "source", "'['", "[[", "test", "cat"};  // as bash traces them
+
+// It reports on a copy of standard error, which a script's 2>/dev/null does not silence.
+constexpr std::string_view kSubshellCheck = R"(
+exec 19>&2
+set -E
+trap '((BASH_SUBSHELL == 0)) || echo "$BASH_SOURCE: line $LINENO: a command in a subshell fails" >&19' ERR)";
 
 // Before each script, a name tells where the shell is. The values follow the last one.
 constexpr std::string_view kSourcing = R"(
@@ -73,23 +87,17 @@ struct ShellOutputs {
 };
 
 Result<pid_t> start_bash(std::vector<std::string> arguments, const ShellOutputs& outputs) {
-    const auto pointers = argument_pointers(arguments);
-
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, outputs.messages.get(), STDERR_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, outputs.answer.get(), kAnswerDescriptor);
-    ::posix_spawn_file_actions_adddup2(&actions, outputs.trace.get(), kTraceDescriptor);
-    ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    ::posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions, kTraceDescriptor + 1);
-    pid_t process = 0;
     const bool has_files = outputs.messages.valid() && outputs.answer.valid() && outputs.trace.valid();
-    const int error =
-        has_files ? ::posix_spawnp(&process, pointers.front(), &actions, nullptr, pointers.data(), environ) : EMFILE;
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error == 0) return process;
-    return failure(ErrorKind::kBadConfig, fmt::format("bash cannot be started: {}", std::strerror(error)));
+    SpawnOptions options{.arguments = std::move(arguments),
+                         .redirections = {{STDERR_FILENO, outputs.messages.get()},
+                                          {kAnswerDescriptor, outputs.answer.get()},
+                                          {kTraceDescriptor, outputs.trace.get()},
+                                          {STDIN_FILENO, "/dev/null"},
+                                          {STDOUT_FILENO, "/dev/null"}},
+                         .close_from = kTraceDescriptor + 1};
+    const auto process = has_files ? spawn_program(std::move(options)) : std::unexpected(EMFILE);
+    if (process) return *process;
+    return failure(ErrorKind::kBadConfig, fmt::format("bash cannot be started: {}", std::strerror(process.error())));
 }
 
 /// False: it was killed after that time.
@@ -132,6 +140,29 @@ std::string forbidden_file_in(const std::string& traced) {
     return {};
 }
 
+/// Empty: bash reads the file as it is meant.
+std::string why_misread(const std::filesystem::path& script) {
+    const auto bytes = read_bytes(script);
+    const auto text = bytes ? plain_text(*bytes) : bytes;
+    if (!text) return printable(script.string()) + " " + text.error().where;
+    if (*text == *bytes) return {};
+    return printable(script.string()) + " has CRLF line ends or a byte order mark. Convert it with dos2unix";
+}
+
+/// The same for the files of lines such as "++ . /etc/more" and "++ source '/etc/one more'".
+std::string first_misread_in(const Descriptor& trace) {
+    for (const auto& traced : items_in(trace, '\n')) {
+        std::istringstream words(traced);
+        std::string depth, command, file;
+        words >> depth >> command >> std::quoted(file, '\'');
+        std::error_code ignored;
+        const bool sourced = depth.starts_with('+') && (command == "." || command == "source");
+        if (!sourced || !std::filesystem::is_regular_file(file, ignored)) continue;
+        if (auto why = why_misread(file); !why.empty()) return why;
+    }
+    return {};
+}
+
 /// Empty: all went well, as far as the outputs tell.
 std::string first_error_in(const ShellOutputs& outputs) {
     for (const auto& message : items_in(outputs.messages, '\n'))
@@ -149,7 +180,9 @@ Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run) {
         return failure(ErrorKind::kBadConfig, fmt::format("the scripts in {} fail, so flags may be missing: {}",
                                                           printable(run.configuration.parent_path().string()), why));
     };
-    std::string program(kSourcing);
+    for (const auto& script : run.scripts)
+        if (const auto why = why_misread(script); !why.empty()) return refuse(why);
+    auto program = std::string(run.checks_subshells ? kSubshellCheck : "").append(kSourcing);
     for (const auto* name : run.variables) program += fmt::format(R"( "${{{}-}}")", name);
     std::vector<std::string> arguments{"bash", "-c", program, "bash", run.configuration};
     arguments.insert(arguments.end(), run.scripts.begin(), run.scripts.end());
@@ -158,6 +191,7 @@ Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run) {
     const auto process = start_bash(std::move(arguments), outputs);
     if (!process) return refuse(process.error().where);
     const bool in_time = await_bash(*process, run.time_max);
+    if (const auto why = first_misread_in(outputs.trace); !why.empty()) return refuse(why);
     if (const auto error = first_error_in(outputs); !error.empty())
         return refuse(error + ". Correct that, or remove the line");
 

@@ -1,15 +1,15 @@
 #include "server/hot_restart/processes.hpp"
 
-#include "base/arguments.hpp"
 #include "base/properties.hpp"
-#include "base/system/file_call.hpp"
+#include "base/system/spawn_program.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
+#include "server/config/script_trust.hpp"
 #include "storage/data_dir.hpp"
 
 #include <fmt/format.h>
 #include <grp.h>
 #include <pwd.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -42,11 +42,10 @@ std::vector<Value> status_line(pid_t process, std::string_view name) {
 }
 
 /// This process's environment, but for what the service manager meant for this process alone.
-std::vector<char*> environment_of_successor() {
-    std::vector<char*> variables;
+std::vector<std::string> environment_of_successor() {
+    std::vector<std::string> variables;
     for (auto* variable = environ; *variable != nullptr; ++variable)
-        if (!std::string_view(*variable).starts_with("WATCHDOG_PID=")) variables.push_back(*variable);
-    variables.push_back(nullptr);
+        if (!std::string_view(*variable).starts_with("WATCHDOG_PID=")) variables.emplace_back(*variable);
     return variables;
 }
 
@@ -74,61 +73,22 @@ std::string why_unsupported(pid_t process) {
 Result<pid_t> spawn_successor(std::vector<std::string> arguments) {
     if (std::ranges::find(arguments, "--take-over") == arguments.end())
         arguments.emplace(arguments.begin() + 1, "--take-over");
-    const auto pointers = argument_pointers(arguments);
-
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
+    SpawnOptions options{.arguments = arguments, .environment = environment_of_successor()};
     // This thread waits for the child until its exec, and closing a file can hang. So the exec closes them.
     if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0)  // before Linux 5.11
-        ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    pid_t process = 0;
-    const int error = ::posix_spawnp(&process, pointers.front(), &actions, nullptr, pointers.data(),
-                                     environment_of_successor().data());
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error == 0) return process;
-    return failure(ErrorKind::kIo, fmt::format("cannot run {}: {}", arguments.front(), std::strerror(error)));
+        options.close_from = STDERR_FILENO + 1;
+    const auto process = spawn_program(std::move(options));
+    if (process) return *process;
+    return failure(ErrorKind::kIo, fmt::format("cannot run {}: {}", arguments.front(), std::strerror(process.error())));
 }
 
 Result<void> prepare_successor(const std::filesystem::path& data_dir) {
-    ::closefrom(STDERR_FILENO + 1);
     return ::geteuid() == 0 ? become_user_of(storage::lock_holder(data_dir).value_or(0)) : Result<void>();
 }
 
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr int kSymbolicLinksMax = 40;
-
-/// The first file or directory on the way to `path` that another user than root and `user` can change. Empty: there is
-/// none.
-fs::path first_writable_by_others(const fs::path& path, uid_t user, int& links_left) {
-    std::error_code ignored;
-    fs::path at;
-    bool others_may_add = false;  // to the directory `at`, such as /tmp, but not replace what is root's
-    for (const auto& part : fs::absolute(path, ignored)) {
-        at /= part;
-        struct stat found{};
-        if (::lstat(at.c_str(), &found) != 0) return others_may_add ? at.parent_path() : fs::path();
-        if (found.st_uid != 0 && found.st_uid != user) return at;
-        if (S_ISLNK(found.st_mode)) {
-            if (--links_left < 0) return at;
-            auto open = first_writable_by_others(at.parent_path() / fs::read_symlink(at, ignored), user, links_left);
-            if (!open.empty() || ::stat(at.c_str(), &found) != 0) return open;
-        }
-        others_may_add = (found.st_mode & (S_IWGRP | S_IWOTH)) != 0;  // the group's bit also shows entries of an ACL
-        if (others_may_add && !(S_ISDIR(found.st_mode) && (found.st_mode & S_ISVTX) != 0)) return at;
-    }
-    return {};
-}
-
-fs::path first_writable_by_others(const std::vector<fs::path>& paths, uid_t user) {
-    for (const auto& path : paths) {
-        int links_left = kSymbolicLinksMax;
-        if (auto open = first_writable_by_others(path, user, links_left); !open.empty()) return open;
-    }
-    return {};
-}
 
 /// Switches to the owner of `open`, but only if that user has an account and no third user can change any of `paths`.
 bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
@@ -142,18 +102,18 @@ bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
 }  // namespace
 
 fs::path data_dir_in(const fs::path& file) {
-    const FileCall call(file);
-    std::ostringstream text;
-    text << std::ifstream(file).rdbuf();
+    const auto text = read_text(file, LoneCr::kKept).value_or("");
     fs::path last;
-    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+    for (const auto& property : parse_properties(text, file).value_or(std::vector<Property>()))
         if (property.key == "dataDir") last = property.value;
     return last;
 }
 
 Result<void> become_script_user(const fs::path& file, const Overrides& overrides, Scripts scripts, bool serves) {
-    auto paths = scripts_to_run(file, scripts);
-    if (::geteuid() != 0 || paths.empty()) return {};
+    auto paths = scripts_beside(file);
+    const bool asked_for = scripts_are_asked_for(file, scripts);
+    const auto is_there = [](const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; };
+    if (::geteuid() != 0 || (!asked_for && std::ranges::none_of(paths, is_there))) return {};
     const auto data_dir = overrides.data_dir ? fs::path(*overrides.data_dir) : data_dir_in(file);
     const auto server = storage::lock_holder(data_dir).value_or(0);
     ZABD_TRY(become_user_of(server));
@@ -163,7 +123,7 @@ Result<void> become_script_user(const fs::path& file, const Overrides& overrides
         return failure(ErrorKind::kBadConfig,
                        printable(data_dir.string()) +
                            ": its lock names a process of another user than its owner. Run zabd as the server's user");
-    if (::geteuid() != 0 || (server > 1 && server == ::getppid())) return {};
+    if (::geteuid() != 0 || !asked_for || (server > 1 && server == ::getppid())) return {};
     paths.push_back(file);
     if (serves) paths.push_back(data_dir);
     const auto open = first_writable_by_others(paths, 0);

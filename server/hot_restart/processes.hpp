@@ -23,9 +23,8 @@ Result<pid_t> spawn_successor(std::vector<std::string> arguments);
 /// Drops root's privileges to the user of `process`. Does nothing if there is no such process, or if it runs as root.
 Result<void> become_user_of(pid_t process);
 
-/// For the new process, before it has threads or files of its own:
-///  - Closes what it has inherited. 0.2.0 leaves its listening sockets to it, whose ports could then not be opened.
-///  - As root, becomes the user of the server in `data_dir`, so that this user can open the files later.
+/// For the new process, before it has threads or files of its own.
+/// As root, it becomes the user of the server in `data_dir`, so that this user can open the files later.
 Result<void> prepare_successor(const std::filesystem::path& data_dir);
 
 /// Reads only dataDir, which no flag of a script can set. Empty: the key is missing, which the full parse will report.
@@ -37,8 +36,8 @@ Result<void> prepare_successor(const std::filesystem::path& data_dir);
 /// server's user before that. If no server runs, or one of root, the process stays root. Then nobody else may be able
 /// to change zoo.cfg, the scripts, dataDir or the directories above them. A server's own child needs no check: it gains
 /// no rights. A process that will not serve leaves dataDir out, and becomes the owner of the rest if that is a single
-/// other user. Call it before the configuration `file` is read. Does nothing unless this is root and bash would run
-/// scripts.
+/// other user. That is for scripts that are asked for: read_jvm_flags() checks the others itself. Call it before the
+/// configuration `file` is read. Does nothing unless this is root and bash may run scripts.
 [[nodiscard]] Result<void> become_script_user(const std::filesystem::path& file, const Overrides& overrides,
                                               Scripts scripts, bool serves);
 

@@ -22,8 +22,8 @@ namespace {
 
 constexpr const char* kPlaceHelp = "A directory or a bucket, one backup file, or - for standard input";
 
-Result<server::Config> config_if_given(const std::string& file) {
-    return file.empty() ? server::Config() : server::read_config(file);
+Result<server::Config> config_if_given(const std::string& file, server::Scripts scripts) {
+    return file.empty() ? server::Config() : server::read_config(file, {}, scripts);
 }
 
 /// Such as "1,2,3". Empty for a standalone server.
@@ -46,13 +46,21 @@ void add_drill_flag(CLI::App& app, Purpose& purpose, const std::string& more_hel
         "Begin a drill or a clone, which never stops the original or writes into its archive" + more_help);
 }
 
+void add_scripts_flag(CLI::App& app, server::Scripts& scripts) {
+    app.add_flag_callback(
+        "--run-scripts", [&scripts] { scripts = server::Scripts::kRun; },
+        "Let bash run the scripts beside zoo.cfg even if another user can change them");
+}
+
 struct VerifyCommand {
     backup::VerifyOptions options;
     std::string place, config_file;
+    server::Scripts scripts = server::Scripts::kIfTrusted;
 
     void declare(CLI::App& app) {
         app.add_option("backup", place, kPlaceHelp);
         app.add_option("--config", config_file, "A member's zoo.cfg, for its archive and credentials");
+        add_scripts_flag(app, scripts);
         add_history_option(app, "--history", options.history,
                            "Read only this history and those that it was restored from");
         const auto set_age = [this](const std::string& text) { options.fresher_than = backup::parse_age(text); };
@@ -63,7 +71,7 @@ struct VerifyCommand {
     }
 
     [[nodiscard]] int run() {
-        const auto config = config_if_given(config_file);
+        const auto config = config_if_given(config_file, scripts);
         const auto stores = config ? stores_of(config->backup, place) : std::unexpected(config.error());
         if (!stores) return fail(stores.error(), kExitBadConfig);
         int worst = kExitNormal;
@@ -88,11 +96,13 @@ struct RestoreCommand {
     std::string from, config_file, voters;
     std::vector<std::string> to, log_to;
     std::optional<std::string> target_text;
+    server::Scripts scripts = server::Scripts::kIfTrusted;
 
     void declare(CLI::App& app) {
         auto* config =
             app.add_option("config,--config", config_file,
                            "This member's zoo.cfg, for its archive and its directories. Their data are set aside");
+        add_scripts_flag(app, scripts);
         app.add_option("--from", from, kPlaceHelp);
         auto* roots = app.add_option(
             "--to", to, "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid");
@@ -127,7 +137,7 @@ struct RestoreCommand {
     Result<std::string> restore() {
         if (config_file.empty() && (from.empty() || to.empty()))
             return failure(ErrorKind::kBadConfig, "give --config with this member's zoo.cfg, or --from and --to");
-        const auto config = ZABD_TRY(config_if_given(config_file));
+        const auto config = ZABD_TRY(config_if_given(config_file, scripts));
         ZABD_TRY(check_voters(config));
         auto stores = ZABD_TRY(stores_of(config.backup, from));
         options.command = command(config);
@@ -170,6 +180,7 @@ struct RestoreCommand {
 struct RecoverCommand {
     std::vector<std::string> members, to;
     bool confirmed = false;
+    server::Scripts scripts = server::Scripts::kIfTrusted;
     Purpose purpose = Purpose::kSuccessor;
 
     void declare(CLI::App& app) {
@@ -179,10 +190,11 @@ struct RecoverCommand {
         app.add_option("--to", to, "Empty directories that also get the state: the zoo.cfg or the dataDir of each");
         app.add_flag("-y,--yes", confirmed, "Do not ask");
         add_drill_flag(app, purpose);
+        add_scripts_flag(app, scripts);
     }
 
     [[nodiscard]] int run() const {
-        auto candidates = RecoveryCandidates::find(members, to);
+        auto candidates = RecoveryCandidates::find(members, to, scripts);
         if (!candidates) return fail(candidates.error(), kExitNoData);
         std::cout << candidates->plan() << (confirmed ? "" : "Type yes to continue: ") << std::flush;
         if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes")) {

@@ -69,8 +69,8 @@ void declare(CLI::App& app, Arguments& arguments) {
         "--take-over", arguments.take_over,
         "Hot restart: replace the server that runs with this data directory. Clients without TLS stay connected");
     app.add_flag("--run-scripts", arguments.run_scripts,
-                 "Let bash run java.env and the other scripts beside zoo.cfg, to get ZooKeeper's flags. In /etc/zabd "
-                 "it always does");
+                 "Let bash run java.env and the other scripts beside zoo.cfg even if another user can change them. "
+                 "In /etc/zabd it always does");
     app.set_version_flag("-v,--version", "zabd " + server::zabd_version_text());
     app.footer(kExitCodes);
 }
@@ -156,7 +156,7 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
                     {}};
         address = std::move(*host);
     }
-    const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
+    const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kIfTrusted;
     const bool serves = !arguments.check && !arguments.status;
     const auto watch = serves ? server::HangWatch() : server::HangWatch::of_command();
     if ((arguments.take_over || !serves) && !arguments.file.empty())

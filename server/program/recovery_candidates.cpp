@@ -41,10 +41,11 @@ std::string rivals_text(const zab::SourceConflict& rivals, std::span<const zab::
 }  // namespace
 
 Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::string>& members,
-                                                    const std::vector<std::string>& more_targets) {
+                                                    const std::vector<std::string>& more_targets,
+                                                    server::Scripts scripts) {
     RecoveryCandidates candidates;
     for (const auto& member : members) {
-        const auto place = ZABD_TRY(candidates.place_of(member));
+        const auto place = ZABD_TRY(candidates.place_of(member, scripts));
         ZABD_TRY(candidates.add(place));
     }
     if (!candidates.best_.state)
@@ -53,7 +54,7 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
                        "accessible, restore a backup instead\n" +
                            candidates.findings_);
     for (const auto& target : more_targets) {
-        const auto place = ZABD_TRY(candidates.place_of(target));
+        const auto place = ZABD_TRY(candidates.place_of(target, scripts));
         const bool has_data = ZABD_TRY(storage::real_file_system().exists(place.home()));
         if (has_data)
             return failure(ErrorKind::kBadConfig, place.root().string() + ": has data. Give it to --members instead");
@@ -65,9 +66,9 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     return failure(why.code, why.where + ". Give an empty directory for the state with --to\n" + candidates.findings_);
 }
 
-Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member) {
+Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member, server::Scripts scripts) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
-    const auto config = ZABD_TRY(server::read_config(member));
+    const auto config = ZABD_TRY(server::read_config(member, {}, scripts));
     if (!archives_.insert(config.backup.archive_directory).second) return config.layout();
     server::ArchiveLookout lookout(config, {});
     lookout.await(server::ArchiveLookout::Until::kTried,

@@ -9,6 +9,7 @@
 //           histories conflict; ErrorKind::kCorrupt if a corrupt directory needs a new one; those of the disk.
 #pragma once
 
+#include "server/config/jvm_flags.hpp"
 #include "server/maintenance/stored_state.hpp"
 #include "zab/repair.hpp"
 
@@ -23,7 +24,7 @@ public:
     /// `members`: the zoo.cfg, the dataDir or a quarantine of each. Some may be missing or corrupt. `more_targets`:
     /// empty directories, each as a zoo.cfg or a dataDir.
     static Result<RecoveryCandidates> find(const std::vector<std::string>& members,
-                                           const std::vector<std::string>& more_targets);
+                                           const std::vector<std::string>& more_targets, server::Scripts scripts);
 
     /// What each one has, what recover() would do, and what may be lost.
     [[nodiscard]] std::string plan() const;
@@ -33,7 +34,7 @@ public:
 private:
     RecoveryCandidates() = default;
     /// Also looks at the archive that a zoo.cfg names.
-    Result<storage::Layout> place_of(const std::string& member);
+    Result<storage::Layout> place_of(const std::string& member, server::Scripts scripts);
     Result<void> add(const storage::Layout& place);
     /// Returns whether it has a history.
     Result<bool> consider(const storage::Layout& place, server::StoredState stored);

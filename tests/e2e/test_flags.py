@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import pathlib
 import subprocess
 
@@ -50,10 +51,18 @@ def test_flags_in_a_variable_of_a_sourced_file(login, tmp_path):
         assert who_gets_in(server) == ["pa$$word"]
 
 
-def test_a_branch_is_refused_or_left_to_bash_also_in_a_take_over(login, tmp_path):
+def test_a_branch_counts_also_in_a_take_over(login, tmp_path):
     written(tmp_path / "java.env", IN_A_BRANCH.format(login=login))
+    with harness.zabd(tmp_path) as server:
+        replace_by_signal(server)
+        assert who_gets_in(server) == ["pa$$word"]
+
+
+def test_a_script_that_others_can_write_is_refused_or_asked_for_also_in_a_take_over(login, tmp_path):
+    written(tmp_path / "java.env", IN_A_BRANCH.format(login=login))
+    (tmp_path / "java.env").chmod(0o664)
     server = harness.zabd(tmp_path)
-    with pytest.raises(harness.ServerFailed, match="(?s)exit code 2.*java.env:2: .*--run-scripts"):
+    with pytest.raises(harness.ServerFailed, match="(?s)exit code 2.*another user can change .*java.env.*--run-scripts"):
         server.start()
     assert (check(server).returncode, check(server, "--run-scripts").returncode) == (2, 0)
 
@@ -62,6 +71,49 @@ def test_a_branch_is_refused_or_left_to_bash_also_in_a_take_over(login, tmp_path
     with server:
         replace_by_signal(server)
         assert who_gets_in(server) == ["pa$$word"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give a file away")
+@pytest.mark.parametrize("theirs", ["elsewhere/flags", "elsewhere", "java.env", "."])
+def test_root_runs_nothing_unasked_that_belongs_to_another_user(only_zabd, tmp_path, theirs):
+    server = harness.zabd(tmp_path)
+    (tmp_path / "elsewhere").mkdir(0o755)
+    (tmp_path / "java.env").symlink_to(written(tmp_path / "elsewhere/flags", f": >{tmp_path}/ran\n"))
+    assert check(server).returncode == 0
+    (tmp_path / "ran").unlink()
+    os.lchown(tmp_path / theirs, 54321, 0)
+    for option in ("--check", "--status", "--take-over", "--log-level=info"):
+        done = subprocess.run([harness.zabd_binary(), option, server.config_file], capture_output=True, text=True,
+                              timeout=SECONDS)
+        assert done.returncode == 2 and f"another user can change {tmp_path / theirs}. " in done.stderr
+        assert "--run-scripts" in done.stderr and not (tmp_path / "ran").exists()
+
+
+@pytest.mark.parametrize("command", [["verify", "--config"], ["restore", "--config"], ["recover", "--members"]])
+def test_the_commands_for_backups_can_be_asked_to_run_scripts(only_zabd, tmp_path, command):
+    words = [harness.zabd_binary(), *command, harness.zabd(tmp_path).config_file]
+    written(tmp_path / "java.env", f": >{tmp_path}/ran\n")
+    (tmp_path / "java.env").chmod(0o664)
+    refused = subprocess.run(words, capture_output=True, text=True, timeout=SECONDS)
+    assert "add --run-scripts" in refused.stderr and not (tmp_path / "ran").exists()
+    subprocess.run([*words, "--run-scripts"], stdin=subprocess.DEVNULL, capture_output=True, timeout=SECONDS)
+    assert (tmp_path / "ran").exists()
+
+
+def test_the_scripts_of_a_config_map_run(only_zabd, tmp_path):
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+        pytest.skip("needs a mount namespace")
+    volume = tmp_path / "volume"
+    (volume / "..2027").mkdir(0o755, parents=True)
+    (volume / "..data").symlink_to("..2027")
+    for name, text in {"zoo.cfg": f"dataDir={tmp_path}\nclientPort=0\n", "java.env": "JVMFLAGS=-Xmx7g\n"}.items():
+        written(volume / "..data" / name, text)
+        (volume / name).symlink_to(f"..data/{name}")
+    volume.chmod(0o777)
+    for mode, code, words in [("rw", 2, f"another user can change {volume}. "), ("ro", 0, "-Xmx7g")]:
+        done = subprocess.run(["unshare", "--mount", "sh", "-c", f'mount -o bind,{mode} "$1" "$1" && "$0" --check "$1/zoo.cfg"',
+                               harness.zabd_binary(), volume], capture_output=True, text=True, timeout=SECONDS)
+        assert done.returncode == code and words in done.stderr, done.stderr
 
 
 def test_a_script_that_this_user_cannot_read_stops_the_start(login, tmp_path):

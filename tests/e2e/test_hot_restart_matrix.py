@@ -326,19 +326,20 @@ def test_root_takes_over_as_the_servers_user(somebodys):
 
 
 @needs_root
-def test_root_runs_the_scripts_as_the_servers_user(somebodys):
+@pytest.mark.parametrize("asked", [[], ["--run-scripts"]])
+def test_root_runs_the_scripts_as_the_servers_user(somebodys, asked):
     server, program = somebodys
     server.start()
     written(server.directory / "java.env", f"id -u >{server.data_dir}/ran-as\n")
-    server._command = [program, "--run-scripts"]
+    server._command = [program, *asked]
     server.replace()
     assert (server.data_dir / "ran-as").read_text() == "54321\n"
     for option in ("--check", "--status"):
         (server.data_dir / "ran-as").unlink()
-        zabd(option, "--run-scripts", server.config_file)
+        zabd(option, *asked, server.config_file)
         assert (server.data_dir / "ran-as").read_text() == "54321\n"
     os.chown(server.data_dir / "zabd/lock", 54322, 0)
-    assert "a process of another user" in zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
+    assert "a process of another user" in zabd("--take-over", *asked, server.config_file, code=2).stderr
 
 
 @needs_root

@@ -244,6 +244,6 @@ def test_flags_that_restrict_access_must_reach_zabd(server_kind, tmp_path):
                    "--stop", "false", "--start", "false"]
         refused = subprocess.run(command, capture_output=True, text=True, timeout=SCRIPT_SECONDS)
         assert refused.returncode == 1 and f"flags that zabd would not get: {JAAS}" in refused.stderr
-        written(member.directory / "java.env", f"for file in {jaas}; do KAFKA_OPTS=-D{JAAS}=$file; done\n")
+        written(member.directory / "java.env", f"for file in {jaas}; do KAFKA_OPTS=-D{JAAS}=$file; done; X=$(false)\n")
         told = harness.run(*command)
         assert "start zabd with --run-scripts" in told and f"{JAAS} on its command line" not in told
