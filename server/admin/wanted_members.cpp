@@ -153,11 +153,11 @@ asio::awaitable<bool> WantedMembers::leads() {
 }
 
 /// A reconfig may come before any leader has stored a record. Then this server's memory stands in.
-server::WantedRecord WantedMembers::record_in(const View& view) {
+core::WantedRecord WantedMembers::record_in(const View& view) {
     if (view.members.servers == last_read_.servers) fulfilled_ = view.members;
     if (view.record || (fulfilled_ && fulfilled_->servers != last_read_.servers)) fulfilled_.reset();
-    auto record = server::WantedRecord::parse(view.record ? view.record->data.view() : "")
-                      .value_or(server::WantedRecord(fulfilled_.value_or(view.members)));
+    auto record = core::WantedRecord::parse(view.record ? view.record->data.view() : "")
+                      .value_or(core::WantedRecord(fulfilled_.value_or(view.members)));
     record.follow(view.members);
     return record;
 }
@@ -186,12 +186,12 @@ asio::awaitable<bool> WantedMembers::store(const View& view, std::string text) {
 
 /// A refusal has no code. If it is for a voter that follows and has an election link, that voter does not know the
 /// question: it lacks the key, or is ZooKeeper.
-asio::awaitable<server::WantedFiles> WantedMembers::poll(std::set<ServerId> voters) {
+asio::awaitable<core::WantedFiles> WantedMembers::poll(std::set<ServerId> voters) {
     auto asking = services_.members.ask({voters.begin(), voters.end()}, WantedFileRequest());
     const auto gathered = co_await std::move(asking);
     auto query = [](server::QueryContext& context) { return context.core().inspect().health(false); };
     const auto health = co_await ask(services_.queries, query);
-    server::WantedFiles found{.voters = std::move(voters)};
+    core::WantedFiles found{.voters = std::move(voters)};
     for (const auto& [voter, answer] : gathered.answers) found.files[voter] = wire::readable_server_lines(answer.lines);
     for (const auto& [voter, reason] : gathered.missing)
         if (health.learner(voter) && !health.unheard.contains(voter) && !gathered.timed_out.contains(voter))
@@ -199,7 +199,7 @@ asio::awaitable<server::WantedFiles> WantedMembers::poll(std::set<ServerId> vote
     co_return found;
 }
 
-asio::awaitable<bool> WantedMembers::approach(const View& view, server::WantedRecord record) {
+asio::awaitable<bool> WantedMembers::approach(const View& view, core::WantedRecord record) {
     auto polling = poll(view.members.voters());
     const auto files = co_await std::move(polling);
     record.accept(files);

@@ -1,7 +1,7 @@
 // Moves the ensemble towards the members in zabd.wantedMembersFile, with the checks and steps of `zabctl members`.
 //
 // - Lines count once a server has read them twice in a row. So a half-written file does not count.
-// - In each round, the leader asks the voters for their files, and updates the record (config/wanted_record.hpp). Then
+// - In each round, the leader asks the voters for their files, and updates the record (core/wanted/wanted_record.hpp). Then
 //   it makes a pending change that its own file and a quorum still ask for.
 // - A change that fails is logged once, and tried again in each round. The next leader continues from the record.
 // - The server acts as the super user, because whoever can write its files controls it anyway.
@@ -9,9 +9,9 @@
 // Threads   The admin thread. Another thread reads the file, because its disk may hang.
 #pragma once
 
+#include "core/wanted/wanted_record.hpp"
 #include "ops/scaling/plan.hpp"
 #include "server/admin/services.hpp"
-#include "server/config/wanted_record.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -41,11 +41,11 @@ private:
     boost::asio::awaitable<Result<wire::EnsembleLines>> read();
     boost::asio::awaitable<View> look();
     boost::asio::awaitable<bool> leads();
-    server::WantedRecord record_in(const View& view);
+    core::WantedRecord record_in(const View& view);
     boost::asio::awaitable<bool> store(const View& view, std::string text);
-    boost::asio::awaitable<server::WantedFiles> poll(std::set<ServerId> voters);
+    boost::asio::awaitable<core::WantedFiles> poll(std::set<ServerId> voters);
     /// Makes the first change that is possible. False: there was none.
-    boost::asio::awaitable<bool> approach(const View& view, server::WantedRecord record);
+    boost::asio::awaitable<bool> approach(const View& view, core::WantedRecord record);
     boost::asio::awaitable<bool> apply(const View& view, const ops::scaling::MemberChange& change);
     void warn_once(const std::string& obstacle);
     void set_objection(std::string text);

@@ -184,10 +184,10 @@ const std::map<std::string, Folder> kFolders{
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
 const std::set<std::string> kSubjectDirectories{
-    "core/clients",          "core/ensemble",        "core/inspect",       "server/admin/audit",
-    "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
-    "server/admin/waiting",  "ops/zabctl/commands",  "ops/zabctl/job",     "ops/zabctl/shell",
-    "zab/election",          "zab/leader",           "zab/learner",        "recipes/subtree",
+    "core/clients",          "core/ensemble",        "core/inspect",       "core/wanted",       "server/admin/audit",
+    "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page", "server/admin/waiting",
+    "ops/zabctl/commands",   "ops/zabctl/job",       "ops/zabctl/shell",   "zab/election",      "zab/leader",
+    "zab/learner",           "recipes/subtree",
 };
 
 const std::set<std::string> kStandardNotForPure{

@@ -1,4 +1,4 @@
-#include "server/config/wanted_record.hpp"
+#include "core/wanted/wanted_record.hpp"
 
 #include "tests/catch.hpp"
 
@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::core {
 namespace {
 
 /// One letter per server, from 1 on: a voter (v), an observer (o), or absent (-).
@@ -53,7 +53,7 @@ struct DeclaredEnsemble {
 
 }  // namespace
 
-TEST_CASE("of wanted files and reconfigs in any order, the newer one wins", "[server][members]") {
+TEST_CASE("of wanted files and reconfigs in any order, the newer one wins", "[core][members]") {
     const auto seed = GENERATE(range(1u, 201u));
     CAPTURE(seed);
     std::mt19937 random(seed);
@@ -91,7 +91,7 @@ TEST_CASE("of wanted files and reconfigs in any order, the newer one wins", "[se
     CHECK(ensemble.poll().why_superseded(lines_of_roles(declared)).empty() == (expected == declared));
 }
 
-TEST_CASE("a wanted step stays taken back, even if no leader has recorded it", "[server][members]") {
+TEST_CASE("a wanted step stays taken back, even if no leader has recorded it", "[core][members]") {
     DeclaredEnsemble ensemble;
     ensemble.files.assign(3, "vvvv--");
     REQUIRE(ensemble.step(0, 3));
@@ -100,7 +100,7 @@ TEST_CASE("a wanted step stays taken back, even if no leader has recorded it", "
     CHECK(ensemble.members == "vvv---");
 }
 
-TEST_CASE("wanted files count as new after a restore", "[server][members]") {
+TEST_CASE("wanted files count as new after a restore", "[core][members]") {
     DeclaredEnsemble ensemble;
     ensemble.members = "v-----";
     ensemble.version = Zxid::of(9, 0);
@@ -108,4 +108,4 @@ TEST_CASE("wanted files count as new after a restore", "[server][members]") {
     CHECK(ensemble.members == "vvv---");
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core

@@ -11,7 +11,7 @@
 // Effects   none.
 #pragma once
 
-#include "server/config/wanted_quorum.hpp"
+#include "core/wanted/wanted_quorum.hpp"
 #include "wire/server_lines.hpp"
 
 #include <optional>
@@ -19,7 +19,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::core {
 
 class WantedRecord {
 public:
@@ -46,4 +46,4 @@ private:
     std::set<ServerId> pending_;  // each differs between the two
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::core

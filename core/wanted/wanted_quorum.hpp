@@ -15,7 +15,7 @@
 #include <set>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::core {
 
 /// A voter that is in neither `files` nor `abstaining` is unreachable.
 struct WantedFiles {
@@ -28,4 +28,4 @@ struct WantedFiles {
 [[nodiscard]] std::string objection_to_change(const WantedFiles& poll, ServerId server,
                                               const std::optional<wire::EnsembleServer>& line);
 
-}  // namespace zabd::server
+}  // namespace zabd::core

@@ -1,10 +1,10 @@
-#include "server/config/wanted_quorum.hpp"
+#include "core/wanted/wanted_quorum.hpp"
 
 #include "tests/catch.hpp"
 
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::core {
 namespace {
 
 /// One letter per voter. Its file has server 9 (y), has it among other lines (o), has it elsewhere (e), lacks it (n)
@@ -27,7 +27,7 @@ WantedFiles wanted_files_of(std::string_view letters) {
 
 }  // namespace
 
-TEST_CASE("a wanted change needs the files of a quorum", "[server][members]") {
+TEST_CASE("a wanted change needs the files of a quorum", "[core][members]") {
     struct Case {
         std::string voters;
         bool adds, removes;
@@ -54,9 +54,9 @@ TEST_CASE("a wanted change needs the files of a quorum", "[server][members]") {
     CHECK(objection_to_change(poll, ServerId{9}, std::nullopt).empty() == c.removes);
 }
 
-TEST_CASE("the objection to a wanted change names the voters that are missing", "[server][members]") {
+TEST_CASE("the objection to a wanted change names the voters that are missing", "[core][members]") {
     CHECK(objection_to_change(wanted_files_of("nymda"), ServerId{9}, std::nullopt)
               .contains(": server.2 has other lines, server.3 has no valid file, server.4 does not answer. "));
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core

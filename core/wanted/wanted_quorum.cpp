@@ -1,8 +1,8 @@
-#include "server/config/wanted_quorum.hpp"
+#include "core/wanted/wanted_quorum.hpp"
 
 #include <cstddef>
 
-namespace zabd::server {
+namespace zabd::core {
 
 std::string objection_to_change(const WantedFiles& poll, ServerId server,
                                 const std::optional<wire::EnsembleServer>& line) {
@@ -28,4 +28,4 @@ std::string objection_to_change(const WantedFiles& poll, ServerId server,
     return "no quorum of the voters asks for that: " + others + ". Give all members the same file";
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core

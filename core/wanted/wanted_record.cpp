@@ -1,15 +1,11 @@
-#include "server/config/wanted_record.hpp"
+#include "core/wanted/wanted_record.hpp"
 
 #include "znode/wanted_path.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <utility>
-#include <vector>
 
-namespace zabd::server {
+namespace zabd::core {
 namespace {
 
 constexpr std::string_view kRecordGap = "\n\n";
@@ -40,8 +36,8 @@ std::optional<WantedRecord> WantedRecord::parse(std::string_view text) {
 }
 
 std::string WantedRecord::text() const {
-    auto text = fmt::format("{}\n{}{}", lines_text_of(asked_), config_text_of(seen_), kRecordGap);
-    for (const auto server : pending_) text += fmt::format("{}\n", std::to_underlying(server));
+    auto text = lines_text_of(asked_) + "\n" + config_text_of(seen_) + std::string(kRecordGap);
+    for (const auto server : pending_) text += std::to_string(std::to_underlying(server)) + "\n";
     return text;
 }
 
@@ -87,15 +83,15 @@ bool WantedRecord::is_pending(ServerId server, const wire::EnsembleLines& file) 
 }
 
 std::string WantedRecord::why_superseded(const wire::EnsembleLines& file) const {
-    std::vector<std::string> names;
+    std::string names;
     for (const auto server : differing_servers(seen_, file))
         if (!pending_.contains(server) && line_in(file, server) == line_in(asked_, server))
-            names.push_back(wire::server_key(server));
+            names += (names.empty() ? "" : ", ") + wire::server_key(server);
     if (names.empty() || file.servers.empty()) return {};
-    return fmt::format(
-        "does not change {}, because a reconfig is newer than the files. Give every file the lines of zabctl config. "
-        "To enforce the files instead, run zabctl delete {}",
-        fmt::join(names, ", "), znode::kWantedRecordPath);
+    return "does not change " + names +
+           ", because a reconfig is newer than the files. Give every file the lines of zabctl config. To enforce the "
+           "files instead, run zabctl delete " +
+           std::string(znode::kWantedRecordPath);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core
