@@ -5,7 +5,6 @@
 #include "wire/requests.hpp"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 namespace zabd::ops::scaling {
@@ -88,20 +87,6 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     }
     ZABD_TRY(append(text, joining, leaving, add.has_value()));
     return steps;
-}
-
-std::vector<MemberChange> changes_towards(const wire::EnsembleLines& members, const wire::EnsembleLines& wanted) {
-    const auto voters = members.voters(), wanted_voters = wanted.voters();
-    if (wanted_voters.empty()) return {};
-    const bool complete = std::ranges::includes(voters, wanted_voters);
-    std::vector<MemberChange> changes;
-    for (const auto& [id, server] : wanted.servers) {
-        const bool differs = !members.servers.contains(id) || members.servers.at(id) != server;
-        if (differs && (complete || !voters.contains(id))) changes.push_back({JoiningServer{id, server}, std::nullopt});
-    }
-    for (const auto& [id, server] : members.servers | std::views::reverse)
-        if (!wanted.servers.contains(id) && (complete || server.observer)) changes.push_back({std::nullopt, id});
-    return changes;
 }
 
 QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& down,

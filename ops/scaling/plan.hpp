@@ -43,11 +43,6 @@ struct Step {
 /// Returns no steps if the membership is already as requested.
 Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberChange& change);
 
-/// The changes of one server each that lead towards `wanted`, the preferred first. Make one, and ask again. No voter
-/// loses its vote before all wanted voters have theirs.
-[[nodiscard]] std::vector<MemberChange> changes_towards(const wire::EnsembleLines& members,
-                                                        const wire::EnsembleLines& wanted);
-
 struct QuorumCheck {
     bool holds = true;
     std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"

@@ -55,12 +55,9 @@ asio::awaitable<WantedFileRequest::Answer> answer_wanted_file(const wire::Ensemb
     co_return answer;
 }
 
-ServerId changed_server(const ops::scaling::MemberChange& change) {
-    return change.add ? change.add->id : change.remove.value();
-}
-
-std::string refusal_prefix(const ops::scaling::MemberChange& change) {
-    return (change.add ? "cannot add " : "cannot remove ") + wire::server_key(changed_server(change)) + " yet: ";
+ops::scaling::MemberChange member_change_of(const core::WantedChange& change) {
+    if (!change.line) return {std::nullopt, change.server};
+    return {ops::scaling::JoiningServer{change.server, *change.line}, std::nullopt};
 }
 
 }  // namespace
@@ -202,37 +199,27 @@ asio::awaitable<core::WantedFiles> WantedMembers::poll(std::set<ServerId> voters
 asio::awaitable<bool> WantedMembers::approach(const View& view, core::WantedRecord record) {
     auto polling = poll(view.members.voters());
     const auto files = co_await std::move(polling);
-    record.accept(files);
     if (stopped_) co_return false;
-    if (const auto text = record.text(); view.record ? view.record->data.view() != text : !wanted_.servers.empty()) {
+    const auto step = core::next_wanted_step(view.members, std::move(record), files, wanted_);
+    if (const auto text = step.record.text();
+        view.record ? view.record->data.view() != text : !wanted_.servers.empty()) {
         const bool stored = co_await store(view, text);
         if (!stored) co_return false;
         fulfilled_.reset();
     }
-    const auto changes = ops::scaling::changes_towards(view.members, wanted_);
-    auto first_objection = record.why_superseded(wanted_);
-    if (!first_objection.empty()) warn_once("the leader " + first_objection);
-    bool applied = false;
-    for (const auto& change : changes) {
-        const auto line = change.add ? std::optional(change.add->server) : std::nullopt;
-        const auto why = objection_to_change(files, changed_server(change), line);
-        if (why.empty()) {
-            if (record.is_pending(changed_server(change), wanted_)) applied = co_await apply(view, change);
-        } else if (first_objection.empty()) {
-            first_objection = refusal_prefix(change) + why;
-            warn_once(first_objection);
-        }
-        if (applied || stopped_) break;
+    const auto objection = step.superseded.empty() ? step.outvoted : step.superseded;
+    if (!objection.empty()) warn_once((step.superseded.empty() ? "" : "the leader ") + objection);
+    set_objection(objection);
+    for (const auto& change : step.changes) {
+        const bool applied = co_await apply(view, change);
+        if (applied || stopped_) co_return applied;
     }
-    set_objection(std::move(first_objection));
-    co_return applied;
+    co_return false;
 }
 
 /// To the record, a rejoin or the late step of a former leader would look like an operator's reconfig.
-asio::awaitable<bool> WantedMembers::apply(const View& view, const ops::scaling::MemberChange& change) {
+asio::awaitable<bool> WantedMembers::apply(const View& view, const core::WantedChange& change) {
     const auto& config = services_.config;
-    const auto name = wire::server_key(changed_server(change));
-    const auto refusal = refusal_prefix(change);
     const auto caller = server_itself(config);
     const ops::scaling::Options options{
         .sync_timeout = kJoinerTimeout,
@@ -246,14 +233,14 @@ asio::awaitable<bool> WantedMembers::apply(const View& view, const ops::scaling:
         .still_wanted = [this] { return leads(); }};
     try {
         const auto session = co_await services_.sessions.shared(caller);
-        auto work = apply_membership_change(*session, change, options);
+        auto work = apply_membership_change(*session, member_change_of(change), options);
         co_await std::move(work);
-        server::log_info("wanted members: {} {}", change.add ? "added" : "removed", name);
+        server::log_info("wanted members: {} {}", change.line ? "added" : "removed", wire::server_key(change.server));
         co_return true;
     } catch (const RequestFailed&) {
-        warn_once(refusal + "this server accepts no writes");
+        warn_once(change.refusal("this server accepts no writes"));
     } catch (const std::exception& obstacle) {
-        warn_once(refusal + obstacle.what());
+        warn_once(change.refusal(obstacle.what()));
     }
     co_return false;
 }

@@ -1,16 +1,14 @@
 // Moves the ensemble towards the members in zabd.wantedMembersFile, with the checks and steps of `zabctl members`.
 //
 // - Lines count once a server has read them twice in a row. So a half-written file does not count.
-// - In each round, the leader asks the voters for their files, and updates the record (core/wanted/wanted_record.hpp). Then
-//   it makes a pending change that its own file and a quorum still ask for.
+// - In each round, the leader asks the voters for their files, and does what core/wanted/wanted_step.hpp decides.
 // - A change that fails is logged once, and tried again in each round. The next leader continues from the record.
 // - The server acts as the super user, because whoever can write its files controls it anyway.
 //
 // Threads   The admin thread. Another thread reads the file, because its disk may hang.
 #pragma once
 
-#include "core/wanted/wanted_record.hpp"
-#include "ops/scaling/plan.hpp"
+#include "core/wanted/wanted_step.hpp"
 #include "server/admin/services.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -46,7 +44,7 @@ private:
     boost::asio::awaitable<core::WantedFiles> poll(std::set<ServerId> voters);
     /// Makes the first change that is possible. False: there was none.
     boost::asio::awaitable<bool> approach(const View& view, core::WantedRecord record);
-    boost::asio::awaitable<bool> apply(const View& view, const ops::scaling::MemberChange& change);
+    boost::asio::awaitable<bool> apply(const View& view, const core::WantedChange& change);
     void warn_once(const std::string& obstacle);
     void set_objection(std::string text);
 

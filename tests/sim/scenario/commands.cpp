@@ -1,6 +1,7 @@
 #include "tests/sim/scenario/commands.hpp"
 
 #include "tests/sim/scenario/show.hpp"
+#include "tests/sim/scenario/wanted.hpp"
 #include "tests/sim/scenario/words.hpp"
 
 #include <fmt/format.h>
@@ -13,11 +14,12 @@ namespace zabd::sim::scenario {
 
 const std::string_view kGrammar =
     R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short|large log] [counter max N] [applies late]
-             [linearizable] [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
+             [linearizable] [reconfigurable] [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
   start|crash N... or all; power cut N... or all; wipe N; initialize N...; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
   link A B TIME [N kB/s]        their round trip, and the bandwidth each way
   step down N
+  files N... want N...          the voters that these servers have in zabd.wantedMembersFile
   stop N for TIME               its process stands still, and its connections stay open
   stumble up to TIME for TIME   all do so, again and again at random, while the script goes on
   disk N holds back [epochs]; disk N goes on
@@ -26,8 +28,9 @@ const std::string_view kGrammar =
   client NAME at N [timeout TIME]
   NAME: REQUEST [; REQUEST...]   create PATH [DATA] [ephemeral] [sequential], set PATH DATA [version N], delete PATH,
                                  get|exists|children PATH [watch], watch PATH [recursive], sync PATH,
-                                 multi (REQUEST, ...), ping, close
+                                 multi (REQUEST, ...), ping, close, add|remove N (a voter)
   NAME: moves to N; NAME: falls silent; NAME: sets PATH N times
+  NAME: follows the files        one round of the leader at which that client is
   NAME: sends [N times] REQUEST [; REQUEST...]   does not wait, and tells only failures. DATA may be a size: 100kB
   NAME: takes [N times] REQUEST [; REQUEST...]   the same, but tells how long the answers took
   show packets [A->B|A-B]; forget packets; show servers; show log N; show sessions N; show votes
@@ -105,6 +108,8 @@ void ensemble(Scene& scene, Words& words) {
             setup.applies_late = true;
         } else if (words.take("linearizable")) {
             setup.linearizable_reads = true;
+        } else if (words.take("reconfigurable")) {
+            setup.reconfigurable = true;
         } else if (words.take("large")) {
             words.expect("log");
             setup.large_log = true;
@@ -347,6 +352,11 @@ void let_client(Scene& scene, const std::string& name, Words& words) {
         if (!client->idle()) scene.tell(name + ": is not let in yet");
         return;
     }
+    if (words.take("follows")) {
+        words.expect("the");
+        words.expect("files");
+        return follow_wanted_files(scene, *client);
+    }
     if (words.take("sends")) return send_requests(*client, words);
     if (words.take("takes")) return time_requests(scene, name, *client, words);
     if (words.take("sets")) return set_often(scene, name, *client, words);
@@ -358,30 +368,13 @@ void let_client(Scene& scene, const std::string& name, Words& words) {
     for (const auto& text : client->unanswered()) scene.tell(fmt::format("{}: {} -> no answer yet", name, text));
 }
 
-constexpr std::array<std::pair<std::string_view, Command>, 23> kCommands{{
-    {"ensemble", ensemble},
-    {"start", start},
-    {"crash", crash},
-    {"power", power},
-    {"wipe", wipe},
-    {"take", take},
-    {"put", put},
-    {"cut", cut},
-    {"isolate", isolate},
-    {"break", break_links},
-    {"step", step},
-    {"heal", heal},
-    {"disk", disk},
-    {"hold", hold},
-    {"release", release},
-    {"forget", forget},
-    {"run", run},
-    {"client", client},
-    {"show", show},
-    {"stop", stop},
-    {"stumble", stumble},
-    {"link", link},
-    {"initialize", initialize},
+constexpr std::array<std::pair<std::string_view, Command>, 24> kCommands{{
+    {"ensemble", ensemble}, {"start", start},       {"crash", crash},   {"power", power},
+    {"wipe", wipe},         {"take", take},         {"put", put},       {"cut", cut},
+    {"isolate", isolate},   {"break", break_links}, {"step", step},     {"files", set_wanted_files},
+    {"heal", heal},         {"disk", disk},         {"hold", hold},     {"release", release},
+    {"forget", forget},     {"run", run},           {"client", client}, {"show", show},
+    {"stop", stop},         {"stumble", stumble},   {"link", link},     {"initialize", initialize},
 }};
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include "storage/log/format.hpp"
 #include "tests/sim/checkers/all.hpp"
+#include "tests/sim/checkers/members.hpp"
+#include "tests/sim/operator.hpp"
 
 #include <fmt/format.h>
 
@@ -54,6 +56,14 @@ void Scene::set_up(const Setup& setup) {
     for (std::size_t n = 1; n <= setup.voters; ++n)
         core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}:{}\n", n, 2888 + n, 3888 + n);
     core.zab.config_text += "version=0";
+    if (setup.reconfigurable) {
+        core.zab.reconfig_enabled = true;
+        core.prepare.check_acls = false;  // its clients cannot be the super user
+        wire::EnsembleLines lines;
+        for (std::size_t n = 1; n <= setup.voters + setup.observers; ++n)
+            lines.servers[id_of(n)] = line_of(id_of(n), n > setup.voters);
+        core.zab.config_text = config_text_of(lines);
+    }
     options.store.member = true;
     if (setup.applies_late) core.zab.window_bytes_max = 0;
     if (setup.large_log) options.store.segment_bytes = 8 << 20;
@@ -66,6 +76,7 @@ void Scene::set_up(const Setup& setup) {
 
     mesh_.set_buffers({.socket_bytes = 4 << 20});
     checkers_ = checkers_of_world(stage_, core.zab.tick);
+    if (setup.reconfigurable) checkers_.push_back(std::make_unique<MembersChecker>());
     checkers_.push_back(std::make_unique<Listener>(
         [this](ServerId from, ServerId to, const wire::QuorumPacket& packet) { on_packet(from, to, packet); }));
     for (std::size_t n = 1; n <= setup.voters + setup.observers; ++n) {

@@ -35,6 +35,7 @@ public:
         bool short_log = false;          // it lets go of what the checkpoint has, as soon as it can
         bool large_log = false;          // its segments hold megabytes of writes in flight
         bool linearizable_reads = false;
+        bool reconfigurable = false;
         Counter counter_max = zab::kCounterMax;
         std::set<ServerId> javas;    // voters that are not zabd
         bool java_early = false;     // of a release that acknowledges NEWLEADER early
@@ -56,6 +57,7 @@ public:
     [[nodiscard]] std::vector<std::unique_ptr<Server>>& servers() { return servers_; }
     [[nodiscard]] Mesh& mesh() { return mesh_; }
     [[nodiscard]] Names& names() { return names_; }
+    [[nodiscard]] std::map<ServerId, wire::EnsembleLines>& wanted_files() { return wanted_files_; }
     [[nodiscard]] Client* client(std::string_view name);
     void add_client(const std::string& name, Duration timeout);
 
@@ -114,6 +116,7 @@ private:
     std::vector<std::unique_ptr<Server>> servers_;
     std::vector<std::unique_ptr<JavaPeer>> javas_;
     std::map<std::string, std::unique_ptr<Client>, std::less<>> clients_;
+    std::map<ServerId, wire::EnsembleLines> wanted_files_;
     Epoch epoch_last_ = 0;  // of a leader that was waited for
 
     std::vector<std::string> told_;

@@ -1,5 +1,6 @@
 #include "tests/sim/scenario/words.hpp"
 
+#include "tests/sim/operator.hpp"
 #include "tests/sim/scenario/describe.hpp"
 #include "wire/requests.hpp"
 
@@ -144,6 +145,13 @@ ClientRequest request_in(Words& words) {
         return {.op = OpCode::kAddWatch, .path = path, .body = wire::encoded(wire::AddWatchRequest{path, mode})};
     }
     if (words.take("multi")) return multi(words);
+    if (const bool adds = words.take("add"); adds || words.take("remove")) {
+        const ServerId server{static_cast<std::uint8_t>(words.number())};
+        const auto text = adds ? wire::server_line(server, line_of(server, false)) : std::to_string(number(server));
+        wire::ReconfigRequest request;
+        (adds ? request.joining : request.leaving) = text;
+        return {.op = OpCode::kReconfig, .path = "/zookeeper/config", .body = wire::encoded(request)};
+    }
     if (words.take("close")) return {.op = OpCode::kCloseSession, .path = {}, .body = {}};
     if (words.take("ping")) return {.op = OpCode::kPing, .path = {}, .body = {}};
     if (words.take("set")) {
