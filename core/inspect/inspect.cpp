@@ -33,6 +33,12 @@ ConnectionStatus status_of(const Client& client) {
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
+bool Inspector::forbids(std::string_view path, std::int32_t permissions, znode::Identities identities) const {
+    const auto context = WalkContext::of(core_.pipeline_, core_.options_, identities);
+    const auto* node = context.state.tree.find(path);
+    return node != nullptr && !has_permission(context, *node, permissions);
+}
+
 NodeAnswer Inspector::node(std::string_view path, znode::Identities identities) const {
     return find_node(WalkContext::of(core_.pipeline_, core_.options_, identities), path);
 }

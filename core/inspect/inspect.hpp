@@ -131,6 +131,8 @@ public:
     [[nodiscard]] bool is_consistent() const;
     [[nodiscard]] Residence residence() const;
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities identities) const;
+    /// Whether the node exists, and its ACL gives the identities none of these permissions.
+    [[nodiscard]] bool forbids(std::string_view path, std::int32_t permissions, znode::Identities identities) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities identities) const;
     /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
     /// what is below a missing node, which may have had an ACL that hid it.

@@ -186,6 +186,7 @@ std::optional<wire::AclList> Body::acl(const std::string& name) {
         if (!scheme || !id || !perms) throw BadRequest{at + " needs scheme, id and perms"};
         const auto permissions = permissions_of(*perms);
         if (!permissions) throw BadRequest{at + ".perms may only have the letters c, d, r, w and a, each once"};
+        if (*permissions == 0) throw BadRequest{at + ".perms is empty: leave the entry out, or give it permissions"};
         list.push_back({.permissions = *permissions, .id = {.scheme = std::move(*scheme), .id = std::move(*id)}});
     }
     return list;

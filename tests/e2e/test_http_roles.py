@@ -92,6 +92,18 @@ def test_a_lock_with_an_acl_refuses_a_path_where_anybody_deletes(server):
     assert children(server, "/open-to-all") == []
 
 
+def test_a_contender_that_could_not_leave_the_queue_does_not_enter_it(server):
+    ann = Owner(server, headers=basic("ann", "secret"))
+    ann.done(server, "POST", "tree/no-way-out", {"acl": [{"scheme": "world", "id": "anyone", "perms": "cr"}]})
+    assert refusal(ann.ask(server, "POST", "locks/no-way-out")) == (403, "NoAuth")
+    assert children(server, "/no-way-out") == []
+
+
+def test_an_acl_entry_without_permissions_is_refused(server):
+    ann = Owner(server, headers=basic("ann", "secret"))
+    assert refusal(ann.ask(server, "POST", "tree/nobody", {"acl": [{**OWN[0], "perms": ""}]})) == (400, "BadArguments")
+
+
 @pytest.mark.parametrize("path_allows", ["cd", "cdr"], ids=["the queue", "the holder"])
 def test_a_contender_that_may_not_read_leaves_the_queue(server, path_allows):
     ann, ben = (Owner(server, headers=basic(name, "secret")) for name in ("ann", "ben"))

@@ -97,6 +97,12 @@ private:
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
+        const auto traps = [this](server::QueryContext& context) {
+            return context.core().inspect().forbids(path_, wire::kDelete, call_.caller.identities);
+        };
+        if (const bool trapped = co_await ask(services_.queries, traps); trapped)
+            co_return error_reply(403, "NoAuth",
+                                  path_ + ": the caller may not delete there, so it could never leave the queue");
         const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait,
                                                            recipes::Ancestors::kDisposable);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
