@@ -4,6 +4,7 @@
 #include "client/as_value.hpp"
 #include "wire/hidden_digests.hpp"
 #include "wire/jute.hpp"
+#include "znode/acl_table.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -102,11 +103,15 @@ void ImportCheck::note_new(const ExportedNode& node) {
                                   printable(node.path), kIncompleteHint)};
     const auto parent = znode::parent_path(node.path);
     const auto* above = place_of(parent).acl_if_new;
+    const auto acls_before = acls_.size();
     const auto* own = interned(node.acl);
+    if (acls_.size() != acls_before) new_bytes_ += znode::AclTable::memory_bytes_of(node.acl);
     if (tried_.emplace(Action::kCreate, above, above ? 0 : hash_of_path(parent), own, node.kind).second)
         trials_.push_back({Action::kCreate, {node.path, "", node.acl, node.kind, node.ttl_ms}, above != nullptr});
     if (const auto place = places_.find(hash); place != places_.end()) place->second.acl_if_new = own;
-    new_bytes_ += least_bytes_of(node.path, node.bytes().size());
+    const bool plain =
+        node.kind == znode::Kind::kPersistent && !places_.contains(hash) && node.acl == client::open_acl();
+    new_bytes_ += memory_of_node(node.path, node.bytes().size(), plain);
     note_size(node, wire::encoded(node.acl).size() + (node.kind == znode::Kind::kTtl ? sizeof node.ttl_ms : 0));
 }
 

@@ -117,7 +117,7 @@ private:
 
     /// The pin of a killed run of this move stays until its session expires.
     [[nodiscard]] bool is_former_pin(const Visit& node) const {
-        return wanted_.in_parts && node.depth == 1 && node.stat.ephemeral_owner != 0 && node.data == wanted_.to &&
+        return wanted_.moves && node.depth == 1 && node.stat.ephemeral_owner != 0 && node.data == wanted_.to &&
                znode::base_name(node.path).starts_with(kPinPrefix);
     }
 
@@ -135,7 +135,8 @@ private:
         const auto gap = advances ? creations_of(node.stat) - node.stat.num_children : 0;
         gaps_ += gap;
         if (gap > widest_gap_.first) widest_gap_ = {gap, node.path};
-        bytes_ += least_bytes_of(node.path, static_cast<std::size_t>(node.stat.data_length));
+        const bool plain = node.owner == 0 && node.stat.cversion == 0 && node.acl == client::open_acl();
+        bytes_ += memory_of_node(node.path, static_cast<std::size_t>(node.stat.data_length), plain);
     }
 
     /// Throws if the node must be copied, and cannot.

@@ -1,21 +1,29 @@
 #include "ops/subtree/tree.hpp"
 
+#include "znode/inventory.hpp"
+#include "znode/path.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
 
 namespace zabd::ops::subtree {
 
-std::uint64_t least_bytes_of(std::string_view path, std::size_t data_bytes) {
-    constexpr std::size_t kNodeBytes = 100;
-    return kNodeBytes + path.size() - path.rfind('/') + data_bytes;
+std::uint64_t memory_of_node(std::string_view path, std::size_t data_bytes, bool plain) {
+    constexpr std::size_t kShortNameBytes = 14;  // are inside the node
+    const auto name_bytes = znode::base_name(path).size();
+    return (plain ? znode::kNodeBytes + znode::heap_bytes(data_bytes) : znode::new_node_bytes(0, data_bytes)) +
+           (name_bytes > kShortNameBytes ? znode::heap_bytes(name_bytes) : 0);
 }
 
 boost::asio::awaitable<void> require_memory(const Tree& tree, const std::string& root, std::uint64_t bytes) {
+    constexpr std::uint64_t kInFlightBytes = 128
+                                             << 10;  // the server counts a transaction generously until it is applied
+    bytes += kInFlightBytes;
     const auto free_bytes = co_await tree.free_bytes();
     if (bytes <= free_bytes.value_or(bytes)) co_return;
     throw Failure{client::Errc::kQuotaExceeded, root,
-                  fmt::format("the nodes need at least {} KiB, but the server's memory for the tree has only {} KiB "
+                  fmt::format("the nodes need about {} KiB, but the server's memory for the tree has only {} KiB "
                               "left: delete nodes, or give the members more memory",
                               bytes >> 10, *free_bytes >> 10)};
 }

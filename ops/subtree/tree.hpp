@@ -27,8 +27,8 @@ struct Tree {
     std::function<boost::asio::awaitable<std::optional<std::uint64_t>>()> free_bytes;
 };
 
-/// About the least memory that a new node takes in the server.
-[[nodiscard]] std::uint64_t least_bytes_of(std::string_view path, std::size_t data_bytes);
+/// What a new node takes in the server, without its ACL. `plain`: it is persistent and open, and has no children.
+[[nodiscard]] std::uint64_t memory_of_node(std::string_view path, std::size_t data_bytes, bool plain);
 /// Throws kQuotaExceeded if new nodes of this size cannot fit. For work of several transactions, before the first.
 boost::asio::awaitable<void> require_memory(const Tree& tree, const std::string& root, std::uint64_t bytes);
 

@@ -59,6 +59,13 @@ void require_values(const CLI::App& parser) {
     }
 }
 
+/// The last --server counts, so that a call can override an alias. But it must not silently change what paths mean.
+void require_one_chroot(const std::vector<std::string>& servers) {
+    for (const auto& server : servers)
+        if (parse_server(server).chroot != parse_server(servers.back()).chroot)
+            throw Failure(kUsage, "--server is given several times, with different chroots; give it once");
+}
+
 /// CLI11 treats an empty variable as an unset one, which would select other servers, or drop TLS.
 void require_value_in(const char* variable) {
     const char* value = std::getenv(variable);
@@ -181,6 +188,7 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
 
 void CommandLine::add_stored_settings() {
     if (app_.count("--server") == 0) require_value_in(kServerVariable);
+    if (app_.count("--server") > 1 && !settings_.zkcli) require_one_chroot(app_.get_option("--server")->results());
     if (app_.count("--config") == 0) require_value_in(kConfigVariable);
     if (kerberos_) keys_["kerberos"] = "true";
     const auto stored = stored_settings(config_file_, keys_);

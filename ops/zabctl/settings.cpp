@@ -194,7 +194,7 @@ AuthArguments parse_identity(const std::string& word) {
 void require_complete(const AuthArguments& identity) {
     const auto& text = identity.credentials;
     if (identity.scheme != "digest") return;
-    if (text.empty() || text.find(':') == text.size() - 1)
+    if (!text.contains(':') || text.find(':') == text.size() - 1)
         throw Failure(kUsage, "the password is empty; digest credentials are user:password");
     if (text.starts_with(':')) throw Failure(kUsage, "the user is empty; digest credentials are user:password");
 }

@@ -22,8 +22,6 @@ struct AuthArguments {
 [[nodiscard]] AuthArguments parse_identity(const std::string& word);
 /// Throws Failure (kUsage) if digest credentials are cut off. A server accepts them, as an identity that anybody can guess.
 void require_complete(const AuthArguments& identity);
-/// The same for all identities, and for the chroot.
-void require_complete(const Settings& settings);
 
 struct Settings {
     std::string server = kDefaultServer;  // connection string: servers and chroot
@@ -41,5 +39,8 @@ struct Settings {
 /// Merges, in ascending precedence: ZooKeeper's CLIENT_JVMFLAGS; `file`, or ~/.config/zabctl.conf if that is empty; and
 /// the non-empty `given` keys. Throws Failure (kUsage).
 [[nodiscard]] Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given);
+
+/// Throws Failure (kUsage) if an identity or the chroot is cut off.
+void require_complete(const Settings& settings);
 
 }  // namespace zabd::zabctl

@@ -12,8 +12,9 @@ namespace {
 boost::asio::awaitable<std::optional<std::uint64_t>> tree_bytes_free(const Context& context, client::Client& client) {
     const auto hosts = parse_server(context.settings.server).hosts;
     const auto connected = std::ranges::find(hosts, client.server(), client::text_of);
+    const auto options = context.client_options();
     const auto probe = co_await ops::probe_health(connected == hosts.end() ? hosts.front() : *connected,
-                                                  context.settings.timeout, context.client_options().tls);
+                                                  options.connect_timeout, options.tls);
     co_return probe.answer ? probe.answer->tree_bytes_free : std::nullopt;
 }
 

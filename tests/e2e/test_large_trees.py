@@ -77,7 +77,7 @@ def relay(ports, decide):
         def handle(self):
             with socket.create_connection((harness.HOST, next(ports))) as far, contextlib.suppress(OSError):
                 threading.Thread(target=self.reply, args=(far,), daemon=True).start()
-                while size := self.rfile.read(4):
+                while (size := self.rfile.read(4)) and not size.isalpha():      # no four-letter words
                     frame = self.rfile.read(struct.unpack(">i", size)[0])
                     if decide(struct.unpack_from(">i", frame, 4)[0], frame, lambda b=size + frame: far.sendall(b)):
                         break
@@ -328,15 +328,17 @@ def test_a_move_keeps_an_acl_that_is_set_just_before_the_delete(server, zk, base
     assert zk.get_acls(node.replace("/a/", "/b/"))[0] == READ_ONLY
 
 
-def test_an_atomic_move_that_is_killed_before_its_counters_is_finished_by_repeating_it(server, zk, base):
+@pytest.mark.parametrize("multi", (1, 2), ids=("before its transaction", "before its counters"))
+def test_an_atomic_move_that_is_killed_is_finished_by_repeating_it(server, zk, base, multi):
     for queue in (f"{base}/a", f"{base}/a/sp ace"):
         for path in plant(zk, queue, ["x", "y", "z"])[1:]:
             zk.delete(path)
-    assert kill_a_move(server, base, 2)
-    assert not zk.exists(f"{base}/a")
+    assert kill_a_move(server, base, multi)
+    assert (zk.exists(f"{base}/a") is None) == (multi == 2)
     ask(server.address, "mv", f"{base}/a", f"{base}/b")
     assert zk.get_children(base) == ["b"]
-    assert [zk.create(f"{base}/{queue}/", sequence=True)[-2:] for queue in ("b", "b/sp ace")] == ["04", "03"]
+    numbers = [int(zk.create(f"{base}/{queue}/", sequence=True)[-10:]) for queue in ("b", "b/sp ace")]
+    assert numbers == [4 if multi == 2 else 5, 3]       # a pin that is left has taken a number
 
 
 def test_acls_are_set_in_a_queue_that_is_consumed(server, zk, base):

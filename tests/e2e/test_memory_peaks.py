@@ -3,8 +3,10 @@
 import concurrent.futures
 import contextlib
 import http.client
+import json
 import os
 import pathlib
+import re
 import socket
 import threading
 from collections.abc import Iterator
@@ -168,6 +170,18 @@ def test_an_import_or_copy_that_cannot_fit_writes_nothing(tmp_path: pathlib.Path
             assert "KiB left" in run(*zabctl, *words, code=1).stderr
             assert server.http("GET", "/api/v1/tree/b").status == 404
         run(*zabctl, "import", "/a", "-f", tmp_path / "export", "--existing", "skip")
+
+
+@pytest.mark.parametrize(("data_bytes", "own_acls"), [(100_000, False), (1000, False), (10, True)])
+def test_an_import_at_the_edge_of_the_memory_is_whole_or_absent(tmp_path, data_bytes, own_acls):
+    with admin_server(tmp_path, {"zabd.memoryMaxMiB": 96}) as server:
+        free = int(re.search(r"Tree bytes free: (\d+)", harness.four_letter_word(server.port, "hlth"))[1])
+        lines = ({"path": f"/{n}", "data": "x" * data_bytes, **({"acl": [f"digest:{n:0200}:x:r"]} if own_acls else {})}
+                 for n in range(free // (data_bytes + (400 if own_acls else 110))))
+        (tmp_path / "export").write_text("\n".join(map(json.dumps, [{"path": ""}, *lines])))
+        done = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "import", "/a", "-f", tmp_path / "export",
+                   code=1)
+        assert "KiB left" in done.stderr and server.http("GET", "/api/v1/tree/a").status == 404
 
 
 def test_http_may_use_the_memory_that_the_tree_leaves_free(tmp_path: pathlib.Path) -> None:

@@ -12,6 +12,7 @@ import pytest
 
 import test_zabctl
 from admin import OPERATOR, admin_server
+from backups import run
 from every_kind import tree_of
 from test_zabctl import PATIENT, USAGE, binary, environment
 from waiting import SECONDS
@@ -119,7 +120,15 @@ def test_a_slip_in_a_setting_is_refused(accepted, setting):
 def test_what_is_left_of_a_name_a_user_or_a_chroot_is_refused(accepted, server):
     assert accepted([*([command, "/", "--", *JOB.split()] for command in ("lock", "elect")),
                      ["--auth", "digest::secret", "set", "/a/b", "x"], ["addauth", "digest", ":secret"],
-                     ["--server", server.address + "/", "set", "/a/b", "x"]]) == []
+                     ["--auth", "digest:ann", "set", "/a/b", "x"],
+                     ["--server", server.address + "/", "set", "/a/b", "x"],
+                     ["--server", server.address + "/a", "--server", server.address, "set", "/a/b", "x"]]) == []
+
+
+def test_a_node_that_the_server_does_not_support_gets_no_parents(tmp_path):
+    with admin_server(tmp_path) as plain:
+        run(binary(), "--server", plain.address, "create", "-p", "-t", "1h", "/a/b", "x", code=1)
+        assert "/a" not in tree_of(plain)
 
 
 def test_the_sweep_notices_an_accepted_call(accepted):

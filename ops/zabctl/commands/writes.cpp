@@ -32,8 +32,16 @@ class Create : public Command {
         if (parents_ && !znode::valid_path(operation_.sequential ? path + "0" : path))
             throw operation_.explain(make_error_code(client::Errc::kBadArguments));
         const auto parent = path.substr(0, path.rfind('/'));
-        if (parents_ && !parent.empty()) co_await at(parent, client->ensure_parent(path, {.acl = options.acl}));
-        const auto [error, created] = co_await client->create(path, data, options, client::kAsValue);
+        const bool needs_parents = parents_ && !parent.empty();
+        const bool may_be_unsupported =
+            options.ttl != client::Millis(0);  // the server says so before it misses a parent
+        if (needs_parents && !may_be_unsupported)
+            co_await at(parent, client->ensure_parent(path, {.acl = options.acl}));
+        auto [error, created] = co_await client->create(path, data, options, client::kAsValue);
+        if (needs_parents && error == client::Errc::kNoNode) {
+            co_await at(parent, client->ensure_parent(path, {.acl = options.acl}));
+            std::tie(error, created) = co_await client->create(path, data, options, client::kAsValue);
+        }
         if (error) throw operation_.explain(error);
         if (context.output.zkcli()) co_return context.output.message(operation_.result_text(created.path));
         context.output.show({{"path", created.path}, {"stat", json_of(created.stat)}},
