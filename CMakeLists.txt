@@ -42,8 +42,9 @@ zabd_layer(base wire)                                                       # id
 zabd_layer(znode session zab core)                                          # the deterministic core
 zabd_layer(storage storage/backup/store storage/backup net net/dns net/http net/sasl net/tls)      # disk and network
 zabd_layer(client client/testing recipes recipes/simple)                    # the libraries for C++ programs
-zabd_layer(ops ops/zabctl)                                                  # the operator's tool
-zabd_layer(server server/admin server/setup server/program)                 # the server
+zabd_layer(ops)                                                             # operators' tasks, for zabctl and the admin UI
+zabd_layer(config server admin)                                             # zoo.cfg, a running member, its HTTP endpoint
+zabd_layer(programs/setup programs/zabd programs/zabctl)                    # main
 
 include(cmake/sanitizers.cmake)
 include(cmake/profile.cmake)

@@ -1,6 +1,5 @@
-zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2
-    nlohmann_json::nlohmann_json)
-zabd_unit(zabd_server cold LEVEL COLD config/* convert/* maintenance/* data/data_access data/restore
+zabd_folder(zabd_server LINK zabd_config zabd_backup spdlog::spdlog nlohmann_json::nlohmann_json)
+zabd_unit(zabd_server cold LEVEL COLD convert/* maintenance/* data/data_access data/restore
     system/* ensemble/dynamic_config_writer ensemble/reconfig_shell
     hot_restart/inherited_port hot_restart/pre* hot_restart/processes hot_restart/successor
     monitor/four_letter_words monitor/metric* monitor/refused_clients monitor/word_handler)

@@ -1,7 +1,7 @@
 #include "server/runtime.hpp"
 
-#include "server/config/listeners.hpp"
-#include "server/config/stored_members.hpp"
+#include "config/listeners.hpp"
+#include "config/stored_members.hpp"
 #include "server/hot_restart/receiver.hpp"
 #include "server/hot_restart/shell.hpp"
 #include "server/monitor/formatting.hpp"

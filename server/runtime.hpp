@@ -14,8 +14,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "server/config/config.hpp"
-#include "server/config/config_file.hpp"
+#include "config/config.hpp"
+#include "config/config_file.hpp"
 #include "server/data/state_loader.hpp"
 #include "server/feed/queries.hpp"
 #include "server/feed/runtime_observer.hpp"

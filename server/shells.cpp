@@ -2,10 +2,10 @@
 
 #include "base/system/background_call.hpp"
 #include "base/text.hpp"
+#include "config/derived_options.hpp"
+#include "config/listeners.hpp"
+#include "config/stored_members.hpp"
 #include "net/dns/lookup.hpp"
-#include "server/config/derived_options.hpp"
-#include "server/config/listeners.hpp"
-#include "server/config/stored_members.hpp"
 #include "server/policy/flush_plan.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"

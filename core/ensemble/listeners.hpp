@@ -1,6 +1,6 @@
 // The ports on which one server listens, how its server line changes them, and which of them collide.
 //
-// A server opens its ports by this table (server/config/listeners.hpp). A leader applies the same rules to each line
+// A server opens its ports by this table (config/listeners.hpp). A leader applies the same rules to each line
 // of a reconfig.
 //
 // Rules     A client port moves when the line names another one than before. A port that the line no longer names

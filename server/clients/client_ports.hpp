@@ -5,8 +5,8 @@
 // Threads   the core thread only.
 #pragma once
 
+#include "config/listeners.hpp"
 #include "net/client_server.hpp"
-#include "server/config/listeners.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 
 #include <array>

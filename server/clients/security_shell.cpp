@@ -1,9 +1,9 @@
 #include "server/clients/security_shell.hpp"
 
 #include "base/text.hpp"
+#include "config/derived_options.hpp"
+#include "config/listeners.hpp"
 #include "net/sasl/principal.hpp"
-#include "server/config/derived_options.hpp"
-#include "server/config/listeners.hpp"
 #include "server/system/process.hpp"
 
 #include <utility>

@@ -3,12 +3,12 @@
 // Threads   the core thread only.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/outputs.hpp"
 #include "net/peer_links.hpp"
 #include "net/sasl_worker.hpp"
 #include "net/tls/endpoint.hpp"
 #include "net/tls/ticket_keys.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/core_feed.hpp"
 #include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"

@@ -1,8 +1,8 @@
 #include "server/convert/import.hpp"
 
 #include "base/text.hpp"
+#include "config/config.hpp"
 #include "core/imported_state.hpp"
-#include "server/config/config.hpp"
 #include "server/convert/large_nodes.hpp"
 #include "server/convert/running_zookeeper.hpp"
 #include "storage/disk/file.hpp"

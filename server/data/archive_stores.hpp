@@ -1,7 +1,7 @@
 // Opens the stores that a server's configuration names.
 #pragma once
 
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "storage/backup/store/directory_store.hpp"
 #include "storage/backup/store/open.hpp"
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/hard_state.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "server/feed/queries.hpp"
 #include "storage/backup/source.hpp"
 

@@ -1,7 +1,7 @@
 #include "server/data/storage_shell.hpp"
 
 #include "base/text.hpp"
-#include "server/config/stored_members.hpp"
+#include "config/stored_members.hpp"
 #include "server/data/disk_full_retry.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"

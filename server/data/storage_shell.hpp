@@ -8,8 +8,8 @@
 //           of the transaction log.
 #pragma once
 
+#include "config/config.hpp"
 #include "net/timer.hpp"
-#include "server/config/config.hpp"
 #include "server/convert/large_nodes.hpp"
 #include "server/data/log_holds.hpp"
 #include "server/data/progress_signal.hpp"

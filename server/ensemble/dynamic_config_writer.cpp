@@ -1,8 +1,8 @@
 #include "server/ensemble/dynamic_config_writer.hpp"
 
 #include "base/system/file_call.hpp"
+#include "config/dynamic_files.hpp"
 #include "net/listening_sockets.hpp"
-#include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
 
 #include <algorithm>

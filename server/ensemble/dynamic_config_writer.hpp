@@ -10,7 +10,7 @@
 #pragma once
 
 #include "base/system/worker.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 
 #include <atomic>
 #include <cstddef>

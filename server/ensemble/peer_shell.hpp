@@ -4,8 +4,8 @@
 // Threads   All calls come on the core thread. Each snapshot is read on a thread of its own.
 #pragma once
 
+#include "config/config.hpp"
 #include "net/peer_links.hpp"
-#include "server/config/config.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/ensemble/certificate_probes.hpp"
 #include "server/ensemble/member_messages.hpp"

@@ -1,7 +1,7 @@
 #include "server/hot_restart/inherited_port.hpp"
 
+#include "config/listeners.hpp"
 #include "net/listener.hpp"
-#include "server/config/listeners.hpp"
 #include "wire/server_lines.hpp"
 
 #include <sys/socket.h>

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/config.hpp"
 #include "net/listening_sockets.hpp"
-#include "server/config/config.hpp"
 
 #include <cstdint>
 #include <string>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "server/data/state_loader.hpp"
 #include "server/hot_restart/handover.hpp"
 #include "server/system/local_socket.hpp"

@@ -9,7 +9,7 @@
 // Threads   the core thread only.
 #pragma once
 
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/hot_restart/successor.hpp"
 #include "server/memory/memory_shell.hpp"

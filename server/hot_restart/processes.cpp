@@ -4,7 +4,7 @@
 #include "base/system/spawn_program.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
-#include "server/config/script_trust.hpp"
+#include "config/script_trust.hpp"
 #include "storage/data_dir.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "server/config/config.hpp"
-#include "server/config/jvm_flags.hpp"
+#include "config/config.hpp"
+#include "config/jvm_flags.hpp"
 
 #include <sys/types.h>
 

@@ -18,7 +18,7 @@
 // - The old process closes its HTTP ports before the handover, so the new one can bind any port.
 #pragma once
 
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 
 #include <algorithm>
 #include <chrono>

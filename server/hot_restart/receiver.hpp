@@ -8,8 +8,8 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/config.hpp"
 #include "net/client_server.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/core_driver.hpp"
 #include "server/hot_restart/inherited_port.hpp"
 #include "server/hot_restart/predecessor.hpp"

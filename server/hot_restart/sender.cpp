@@ -1,7 +1,7 @@
 #include "server/hot_restart/sender.hpp"
 
 #include "base/assert.hpp"
-#include "server/config/listeners.hpp"
+#include "config/listeners.hpp"
 #include "server/hot_restart/protocol.hpp"
 #include "server/memory/memory_shell.hpp"
 #include "server/system/process.hpp"

@@ -9,9 +9,9 @@
 // Threads   the core thread only.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/core.hpp"
 #include "net/client_server.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/runtime_observer.hpp"
 #include "server/hot_restart/successor.hpp"
 

@@ -1,6 +1,6 @@
 #include "server/maintenance/archive_lookout.hpp"
 
-#include "server/config/stored_members.hpp"
+#include "config/stored_members.hpp"
 #include "server/data/archive_stores.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/backup/destination.hpp"

@@ -4,7 +4,7 @@
 // Errors    none. An archive that cannot be read is tried again, until this object ends.
 #pragma once
 
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "storage/backup/archive_ends.hpp"
 #include "zab/events.hpp"
 

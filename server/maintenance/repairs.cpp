@@ -1,7 +1,7 @@
 #include "server/maintenance/repairs.hpp"
 
 #include "base/text.hpp"
-#include "server/config/stored_members.hpp"
+#include "config/stored_members.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/maintenance/stored_state.hpp"
 #include "server/system/server_log.hpp"

@@ -5,9 +5,9 @@
 //           pending, and the call may be repeated.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/core.hpp"
 #include "core/imported_state.hpp"
-#include "server/config/config.hpp"
 #include "storage/repair.hpp"
 #include "zab/repair.hpp"
 

@@ -1,7 +1,7 @@
 #include "server/memory/memory_account.hpp"
 
 #include "base/pressure.hpp"
-#include "server/config/budgets.hpp"
+#include "config/budgets.hpp"
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 // Threads   MemoryShell is for the core thread only.
 #pragma once
 
+#include "config/budgets.hpp"
 #include "net/client_server.hpp"
-#include "server/config/budgets.hpp"
 #include "server/feed/core_driver.hpp"
 #include "server/memory/memory_account.hpp"
 #include "server/monitor/rate_limited_log.hpp"

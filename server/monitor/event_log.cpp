@@ -1,7 +1,7 @@
 #include "server/monitor/event_log.hpp"
 
 #include "base/text.hpp"
-#include "server/config/derived_options.hpp"
+#include "config/derived_options.hpp"
 #include "server/monitor/refused_clients.hpp"
 #include "server/system/server_log.hpp"
 

@@ -5,9 +5,9 @@
 //           are refused again and again are counted instead (rate_limited_log.hpp).
 #pragma once
 
+#include "config/config.hpp"
 #include "core/core.hpp"
 #include "net/client_server.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "server/monitor/formatting.hpp"
 #include "server/monitor/metric_table.hpp"
 #include "server/system/version.hpp"

@@ -6,9 +6,9 @@
 // Format    Times are in ms, dates in UTC.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/inspect/inspect.hpp"
 #include "core/status.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/server_stats.hpp"
 #include "server/system/process.hpp"
 #include "wire/health_record.hpp"

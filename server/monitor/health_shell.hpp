@@ -10,8 +10,8 @@
 
 #include "base/result.hpp"
 #include "base/system/background_call.hpp"
-#include "server/config/config.hpp"
-#include "server/config/config_file.hpp"
+#include "config/config.hpp"
+#include "config/config_file.hpp"
 #include "server/feed/server_stats.hpp"
 #include "wire/health_record.hpp"
 

@@ -1,9 +1,9 @@
 // Dispatches four-letter words, and streams the long answers. four_letter_words.hpp formats the texts.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/core.hpp"
 #include "net/client_server.hpp"
-#include "server/config/config.hpp"
 #include "server/feed/core_driver.hpp"
 #include "server/feed/queries.hpp"
 

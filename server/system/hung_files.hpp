@@ -3,7 +3,7 @@
 
 #include "base/system/file_call.hpp"
 #include "base/system/worker.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 
 #include <chrono>
 #include <filesystem>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "server/config/budgets.hpp"
+#include "config/budgets.hpp"
 
 #include <sys/types.h>
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 #include "server/system/local_socket.hpp"
 
 #include <cstdint>

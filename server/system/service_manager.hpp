@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/system/worker.hpp"
-#include "server/config/jvm_flags.hpp"
+#include "config/jvm_flags.hpp"
 
 #include <sys/types.h>
 

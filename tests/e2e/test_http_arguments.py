@@ -15,7 +15,7 @@ from waiting import SECONDS
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
-DOCUMENT = json.loads((ROOT / "server/admin/api/openapi.json").read_text())
+DOCUMENT = json.loads((ROOT / "admin/api/openapi.json").read_text())
 OPERATIONS = {operation["operationId"]: (method.upper(), path, operation)
               for path, methods in DOCUMENT["paths"].items() for method, operation in methods.items()}
 EVERYTHING = "/api/v1/tree?recursive=true&data=true&acl=true"

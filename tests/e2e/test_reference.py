@@ -1,5 +1,5 @@
 """Generates docs/reference from the programs and the alert rules, and compares the pages with it. With ZABD_REWRITE=1
-it updates them instead. The page of keys comes from tests/unit/server/config/configuration_page_test.cpp."""
+it updates them instead. The page of keys comes from tests/unit/config/configuration_page_test.cpp."""
 
 import os
 import re

@@ -62,7 +62,7 @@ def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, 
     groups = [file.read_text() for file in files if file.match("zabd_admin_[0-9].cxx")]
     assert (len(groups) == 1) == whole_folders
     server = "".join(file.read_text() for file in files if file.match("zabd_server_[0-9].cxx"))
-    assert "server/clients/" in server and "server/admin/" not in server
+    assert "server/clients/" in server and "server/convert/" not in server
 
 
 def compile_commands(build):

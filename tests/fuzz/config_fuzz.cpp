@@ -1,7 +1,7 @@
 // Any text as zoo.cfg: a configuration that can be used, or an error that says where.
 #include "base/assert.hpp"
 #include "base/properties.hpp"
-#include "server/config/config.hpp"
+#include "config/config.hpp"
 
 #include <cstddef>
 #include <cstdint>

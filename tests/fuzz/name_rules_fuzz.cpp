@@ -1,6 +1,6 @@
 // Any text as the rules of security.auth_to_local.
 #include "base/assert.hpp"
-#include "server/config/name_rules.hpp"
+#include "config/name_rules.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -9,12 +9,13 @@ from steps import Check, Part, Prepare, Tests
 FOLDERS = {
     "base/ wire/": "usual features sweeps instructions zookeeper previous-release library asan",
     "znode/ session/ zab/ core/": "usual features sweeps instructions zookeeper previous-release asan",
-    "storage/ server/": "usual features sweeps zookeeper previous-release manual asan",
-    "server/config/ server/hot_restart/ server/program/ server/system/": "install image kubernetes",
+    "storage/ config/ server/ admin/ programs/zabd/ programs/setup/":
+        "usual features sweeps zookeeper previous-release manual asan",
+    "config/ server/hot_restart/ programs/zabd/ server/system/": "install image kubernetes",
     "net/": "usual features zookeeper previous-release library asan",
-    "server/admin/ tests/page/": "samples browser",
+    "admin/ tests/page/": "samples browser",
     "client/ recipes/": "usual features zookeeper library manual asan",
-    "ops/": "usual features zookeeper previous-release manual browser asan",
+    "ops/ programs/zabctl/": "usual features zookeeper previous-release manual browser asan",
     "examples/ tests/programs/": "features library manual",
     "deploy/debian/ tests/install/ scripts/package scripts/build-profiled": "install image",
     "deploy/tarball/ scripts/tarball base/system/bundled_modules net/sasl/ net/tls/": "install",

@@ -11,8 +11,7 @@ endfunction()
 
 # A program takes the files below its folder that no earlier one has taken.
 file(GLOB_RECURSE left RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.cpp)
-foreach(folder storage/backup storage znode core server/admin server/program server net zab client wire recipes session
-        base ops)
+foreach(folder storage/backup storage znode core admin programs config server net zab client wire recipes session base ops)
     set(sources ${left})
     list(FILTER sources INCLUDE REGEX ^${folder}/)
     list(REMOVE_ITEM left ${sources})
@@ -23,6 +22,7 @@ foreach(folder storage/backup storage znode core server/admin server/program ser
         zabd_unit_test(${name} zabd_unit_${name})
     endif()
 endforeach()
+target_link_libraries(zabd_unit_config PRIVATE zabd_server)
 target_link_libraries(zabd_unit_net PRIVATE zabd_http)
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
 

@@ -2,9 +2,9 @@
 
 import { expect, test } from '@playwright/test';
 
-import { axisTicks } from '../../../server/admin/page/chart.js';
-import { jsonTokens, prettyJson } from '../../../server/admin/page/data_view.js';
-import { diffLines } from '../../../server/admin/page/diff.js';
+import { axisTicks } from '../../../admin/page/chart.js';
+import { jsonTokens, prettyJson } from '../../../admin/page/data_view.js';
+import { diffLines } from '../../../admin/page/diff.js';
 import {
     ago,
     bytes,
@@ -17,10 +17,10 @@ import {
     treeAddress,
     visible,
     zxidParts,
-} from '../../../server/admin/page/format.js';
-import { merge } from '../../../server/admin/page/merge.js';
-import { MetricsHistory } from '../../../server/admin/page/metrics_history.js';
-import { typedMoment } from '../../../server/admin/page/moments.js';
+} from '../../../admin/page/format.js';
+import { merge } from '../../../admin/page/merge.js';
+import { MetricsHistory } from '../../../admin/page/metrics_history.js';
+import { typedMoment } from '../../../admin/page/moments.js';
 
 /// Numbers below `below`, the same for the same seed.
 function numbers(seed) {

@@ -1,7 +1,7 @@
 #include "tests/sim/scenario/wanted.hpp"
 
 #include "core/inspect/inspect.hpp"
-#include "core/wanted/wanted_step.hpp"
+#include "core/membership/wanted_step.hpp"
 #include "tests/sim/operator.hpp"
 #include "znode/wanted_path.hpp"
 

@@ -1,0 +1,168 @@
+// GET /api/v1/audit: a search in the audit logs. Each member records its own clients.
+#include "admin/api/audit.hpp"
+
+#include "admin/audit/audit_pages.hpp"
+#include "admin/body.hpp"
+#include "admin/data_jobs.hpp"
+#include "admin/json_text.hpp"
+#include "admin/path_visibility.hpp"
+#include "admin/reply.hpp"
+#include "base/number.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+using nlohmann::json;
+
+constexpr std::int64_t kAuthorsBytesMax = 64 << 20;
+constexpr std::chrono::seconds kAuthorsTimeout{10};
+constexpr const char* kAuditOff = "its audit log is off";
+
+struct AuditRequest {
+    static constexpr Topic kTopic = Topic::kAudit;
+    struct Answer {
+        bool enabled = false;
+        AuditResults found{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.enabled, self.found); }
+    };
+    struct Start {
+        std::int64_t server = 0;
+        std::string position{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.server, self.position); }
+    };
+    AuditQuery query;  // without a cursor
+    std::vector<Start> starts{};
+    PathVisibility visibility{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.query, self.starts, self.visibility); }
+};
+
+/// Files are read on a separate thread, so that the admin thread does not wait for the disk.
+asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs& jobs, AuditRequest request) {
+    AuditRequest::Answer answer{.enabled = services.audit.enabled()};
+    auto& query = request.query;
+    // A search for a hidden path finds nothing, because a hit would reveal that the path exists.
+    const bool hidden = co_await is_hidden(services.queries, request.visibility, query.path);
+    if (!answer.enabled || hidden) co_return answer;
+    for (const auto& [server, position] : request.starts)
+        if (server == std::to_underlying(services.members.self())) query.cursor = position;
+    query.bytes_max = std::min(query.bytes_max, kAuthorsBytesMax);
+    const auto search = [&services, query] { return services.audit.search(query); };
+    answer.found = co_await jobs.run(search);
+    if (answer.found.cursor_bad) throw BadRequest{kBadCursor};
+    if (request.visibility.everything) co_return answer;
+
+    std::vector<json> records;
+    std::vector<std::string> paths;
+    paths.reserve(answer.found.records.size());
+    for (const auto& record : answer.found.records)
+        paths.push_back(audit_field(records.emplace_back(parse_json(record.line)), "path"));
+    const auto shown = co_await redact_paths(services.queries, request.visibility, paths);
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (shown[i] == paths[i]) continue;
+        records[i]["path"] = shown[i];
+        answer.found.records[i].line = json_text(records[i]);
+    }
+    co_return answer;
+}
+
+AuditQuery audit_query_of(const http::Request& request) {
+    const auto text = [&](std::string_view name) { return request.parameter(name).value_or(""); };
+    AuditQuery query{.user = text("user"),
+                     .session = text("session"),
+                     .path = text("path"),
+                     .operation = text("operation"),
+                     .result = text("result")};
+    if (query.path.size() > 1 && query.path.ends_with('/')) query.path.pop_back();
+    const auto limit = count_parameter(request, "limit", kPageDefault, kPageMax);
+    if (!limit) throw BadRequest{"limit must be a number from 1 to 1000"};
+    query.limit = static_cast<std::int64_t>(*limit);
+    if (const auto since = request.parameter("since_ms")) {
+        constexpr std::int64_t kYear9999 = 253'402'300'799'999;
+        query.since_ms = parse_number<std::int64_t>(*since).value_or(-1);
+        if (query.since_ms < 0 || query.since_ms > kYear9999)
+            throw BadRequest{"since_ms must be a time in ms since 1970"};
+    }
+    return query;
+}
+
+/// Null: the line is not a flat JSON object, as the records are.
+json record_in(const AuditRecord& record) {
+    auto object = parse_json(record.line);
+    return object.is_object() && std::ranges::all_of(object, &json::is_primitive) ? std::move(object) : json();
+}
+
+asio::awaitable<http::Response> get_audit(Services& services, Call call) {
+    AuditRequest request{.query = audit_query_of(call.request), .visibility = PathVisibility::of(call.caller)};
+    auto servers = services.members.select(call.request.parameter("servers"));
+    auto cursors = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
+    if (!cursors) throw BadRequest{kBadCursor};
+    if (cursors->empty())
+        for (const auto server : servers) (*cursors)[server];
+    std::erase_if(servers, [&](ServerId server) { return !cursors->contains(server); });
+    for (const auto server : servers) request.starts.push_back({std::to_underlying(server), cursors->at(server)});
+    auto gathered = co_await services.members.ask(servers, request);
+
+    const bool enabled = services.audit.enabled() ||
+                         std::ranges::any_of(gathered.answers, [](const auto& one) { return one.second.enabled; });
+    std::map<ServerId, AuditResults> found;
+    for (auto& [server, answer] : gathered.answers) {
+        if (enabled && !answer.enabled) gathered.missing.emplace(server, kAuditOff);
+        found.emplace(server, std::move(answer.found));
+    }
+    const auto page = audit_page(*std::move(cursors), found, static_cast<std::size_t>(request.query.limit));
+    json body{{"enabled", enabled}, {"records", json::array()}, {"next", page.next.empty() ? json() : json(page.next)}};
+    const bool hidden = co_await is_hidden(services.queries, request.visibility, request.query.path);
+    put_hidden(body, hidden);
+    put_missing(body, gathered.missing);
+    for (const auto& [server, record] : page.records) {
+        auto object = record_in(record);
+        if (object.is_null()) continue;
+        object["server"] = std::to_underlying(server);
+        body["records"].push_back(std::move(object));
+    }
+    co_return json_reply(body);
+}
+
+}  // namespace
+
+asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count) {
+    Authors authors;
+    if (count == 0) co_return authors;
+    const AuditRequest request{.query = {.path = std::move(path),
+                                         .result = "success",
+                                         .limit = static_cast<std::int64_t>(count),
+                                         .bytes_max = kAuthorsBytesMax},
+                               .visibility = {.everything = true}};
+    const auto servers = services.members.select("all");
+    auto gathered = co_await services.members.ask(servers, request, kAuthorsTimeout);
+    authors.missing = std::move(gathered.missing);
+    for (const auto& [server, answer] : gathered.answers) {
+        if (!answer.enabled) authors.missing.emplace(server, kAuditOff);
+        for (const auto& record : answer.found.records) {
+            const auto object = record_in(record);
+            authors.by_zxid[audit_field(object, "zxid")] = {server, audit_field(object, "user")};
+        }
+    }
+    co_return authors;
+}
+
+void add_audit_routes(Router& router, Services& services) {
+    services.members.serve<AuditRequest>([&services, jobs = std::make_shared<DataJobs>()](AuditRequest request) {
+        return answer_audit(services, *jobs, std::move(request));
+    });
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/audit", AccessRole::kReader,
+                                     [&services](Call call) { return get_audit(services, std::move(call)); }});
+}
+
+}  // namespace zabd::admin

@@ -1,0 +1,207 @@
+// GET /api/v1/past: a subtree at an earlier point in time, and its changes since. POST /api/v1/undo: reverts them.
+//
+// Reading an earlier state bypasses ACLs, like a backup. An undo writes with the caller's permissions.
+#include "admin/api/audit.hpp"
+#include "admin/api/tree_reads.hpp"
+#include "admin/api/tree_transfers.hpp"
+#include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
+#include "admin/data_jobs.hpp"
+#include "admin/json_text.hpp"
+#include "admin/node_json.hpp"
+#include "admin/node_values.hpp"
+#include "base/text.hpp"
+#include "client/error.hpp"
+#include "ops/past/undo.hpp"
+#include "server/data/archive_stores.hpp"
+#include "server/data/data_access.hpp"
+#include "storage/backup/catalog.hpp"
+#include "wire/jute.hpp"
+
+#include <algorithm>
+
+namespace zabd::admin {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kPastBytesMax = 64 << 20;
+constexpr std::size_t kDifferencesMax = 1000;
+constexpr std::size_t kDifferenceBytesMax = 4096;  // of each node's data
+
+/// Memory holds several copies of a subtree: the tree, its old state, its current state, and the response or plan.
+constexpr std::size_t kPastCopies = 4;
+
+std::size_t past_bytes_max(const Call& call) {
+    return std::min(kPastBytesMax, call.request.memory->bytes_max() / 3 * 2 / kPastCopies);
+}
+
+backup::RecoveryTarget target_in(const std::string& text) {
+    const auto target = backup::parse_target(text, backup::wall_clock());
+    if (!target) throw BadRequest{target.error().where};
+    return *target;
+}
+
+/// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
+/// With `begin_ms`, a time before the archive means its beginning, whose time is then stored there.
+Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, backup::Source& source,
+                                       ops::past::PastQuery query, json* begin_ms) {
+    const bool given = query.target.zxid || query.target.time_ms;
+    if (!given) query.target = target_in("1h");
+    const bool too_early =
+        archive != nullptr && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
+    if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
+    if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
+    return ops::past::read_past_subtree(query, archive, &source);
+}
+
+/// Reads from the server's own branch in the archive, and from its transaction log.
+Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
+    const auto source = services.data.source(0);  // first, to retain the log from the archive's end on
+    const auto store = server::open_own_archive(services.config, services.data.stopping());
+    if (!store) return read_past_from(nullptr, *source, query, begin_ms);
+    const backup::LiveArchive archive{*store};
+    return archive.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+        const auto present = ZABD_TRY(source->present());  // after the listing, so that it includes all our files
+        const auto own =
+            catalog.files_of(present.lineage, backup::committed_branch(present.timelines, present.point.zxid));
+        if (!own) return read_past_from(nullptr, *source, query, begin_ms);
+        const backup::HistoryChain line(catalog, *own);
+        return read_past_from(&line, *source, query, begin_ms);
+    });
+}
+
+json past_node_json(const ops::past::PastNode* node) {
+    if (node == nullptr) return nullptr;
+    return {{"data", parse_json(data_text(node->data, {Format::kAuto, kDifferenceBytesMax}))},
+            {"acl", parse_json(acl_text(node->acl))},
+            {"ephemeral", node->stat.ephemeral_owner != 0}};
+}
+
+json past_json(const ops::past::Past& past, const Authors& authors, bool grouped) {
+    auto changes = json::array();
+    for (const auto& change : past.changes) {
+        const auto author = authors.by_zxid.find(hex(change.zxid));
+        const bool known = author != authors.by_zxid.end();
+        changes.push_back({{"zxid", hex(change.zxid)},
+                           {"time_ms", change.time_ms},
+                           {"session", hex(change.session)},
+                           {"user", change.user.empty() ? json() : json(change.user)},
+                           {"server", known ? json(std::to_underlying(author->second.server)) : json()},
+                           {"operation", change.operation},
+                           {"path", change.path}});
+        if (!grouped) continue;
+        changes.back()["zxid_before"] = hex(Zxid{change.zxid_first.value - 1});
+        changes.back()["nodes"] = change.nodes;
+        if (change.operation == "delete") changes.back()["czxid"] = hex(change.czxid);
+    }
+    const auto all = ops::past::differences(past.nodes, past.nodes_end);
+    auto differences = json::array();
+    for (const auto& one : std::span(all).first(std::min(all.size(), kDifferencesMax)))
+        differences.push_back({{"path", one.path()},
+                               {"what", one.what()},
+                               {"then", past_node_json(one.then)},
+                               {"now", past_node_json(one.now)}});
+    json body{{"zxid", hex(past.zxid)},     {"zxid_end", hex(past.zxid_end)},
+              {"changes", changes},         {"changes_total", past.changes_total},
+              {"differences", differences}, {"differences_total", all.size()}};
+    put_missing(body, authors.missing);
+    return body;
+}
+
+boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jobs, Call call) {
+    Parameters parameters(call.request);
+    ops::past::PastQuery query{.path = znode_path(call),
+                               .shallow = parameters.flag("shallow"),
+                               .with_changes = !parameters.flag("no_changes"),
+                               .grouped = parameters.flag("grouped"),
+                               .bytes_max = past_bytes_max(call)};
+    if (const auto at = parameters.text("at")) query.target = target_in(*at);
+    const bool binary = parameters.flag("binary");
+    parameters.finish();
+    if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
+    if (binary && query.grouped) throw BadRequest{"grouped and binary exclude each other"};
+    // The binary format cannot say that the time was clamped to the start of the archive.
+    const auto begin_ms = binary ? nullptr : std::make_shared<json>();
+    const auto read = [&services, query, begin_ms] { return read_past(services, query, begin_ms.get()); };
+    auto past = co_await jobs.run(read);
+    if (!past) co_return error_reply(past.error());
+    std::size_t records = 0;
+    for (const auto& change : past->changes) records = std::min(records + change.nodes, ops::past::kPastChangesMax);
+    const auto authors = co_await find_authors(services, query.path, records);
+    for (auto& change : past->changes)
+        if (const auto author = authors.by_zxid.find(hex(change.zxid)); author != authors.by_zxid.end())
+            change.user = author->second.user;
+    if (!binary) {
+        auto answer = past_json(*past, authors, query.grouped);
+        answer["archive_begin_ms"] = *begin_ms;
+        co_return json_reply(answer);
+    }
+    http::Response response;
+    response.content_type = "application/octet-stream";
+    response.body = wire::encoded(*past);
+    co_return response;
+}
+
+http::Response undo_failure_reply(const ops::past::UndoFailure& failed) {
+    const bool too_large = failed.error == client::Errc::kRequestTooLarge;
+    return failure_with_effect(failed.error, failed.path, failed.effect + (too_large ? ". Set in_parts" : ""));
+}
+
+boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& jobs, Call call) {
+    Parameters(call.request).finish();
+    Body body(call.request.body);
+    const auto to = body.text("to");
+    const auto seen = body.text("unchanged_since");
+    const auto mode = body.flag("in_parts") == true ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kAtomic;
+    body.finish();
+    if (!to) throw BadRequest{"to is missing"};
+    const ops::past::PastQuery query{
+        .path = znode_path(call), .target = target_in(*to), .bytes_max = past_bytes_max(call)};
+    const auto read = [&services, query] { return read_past(services, query); };
+    const auto past = co_await jobs.run(read);
+    if (!past) co_return error_reply(past.error());
+    std::optional<ops::past::UndoPlan> shown;
+    if (seen) {
+        const ops::past::PastQuery later{
+            .path = query.path, .target = target_in(*seen), .with_changes = false, .bytes_max = query.bytes_max};
+        const auto read_later = [&services, later] { return read_past(services, later); };
+        const auto was = co_await jobs.run(read_later);
+        if (!was) co_return error_reply(was.error());
+        auto then = past->nodes;
+        then.insert(then.end(), past->ancestors.begin(), past->ancestors.end());  // the undo may have to recreate them
+        shown = ops::past::plan_undo(std::move(then), was->nodes, {});
+    }
+
+    const auto writer = co_await services.sessions.shared_only(call);
+    const auto plan = co_await ops::past::prepare_undo(*writer, query.path, *past);
+    if (!plan) co_return undo_failure_reply(plan.error());
+    if (const auto path = shown ? plan->first_not_in(*shown) : std::nullopt)
+        co_return error_reply(409, "BadVersion", *path + " was written meanwhile; nothing was changed");
+    const auto failed = co_await ops::past::write_undo(*writer, *plan, mode, transaction_bounds(services));
+    if (failed) co_return undo_failure_reply(*failed);
+    const json answer{{"zxid", hex(past->zxid)}, {"steps", plan->steps.size()}, {"notes", plan->notes}};
+    co_return json_reply(answer);
+}
+
+boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, Call call) {
+    const bool undoes = call.request.method == "POST";
+    if (auto refusal =
+            check_data_access(services, call, (undoes ? "reverts " : "reads the history of ") + znode_path(call)))
+        co_return std::move(*refusal);
+    co_await call.request.memory->reserve(kPastCopies * past_bytes_max(call));
+    auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
+    co_return co_await std::move(task);
+}
+
+}  // namespace
+
+void add_past_routes(Router& router, Services& services) {
+    const auto handler = [&services, jobs = std::make_shared<DataJobs>()](Call call) {
+        return answer_past(services, *jobs, std::move(call));
+    };
+    router.add({"GET", "/api/v1/past*", AccessRole::kOperator, handler});
+    router.add({"POST", "/api/v1/undo*", AccessRole::kOperator, handler});
+}
+
+}  // namespace zabd::admin

@@ -1,0 +1,110 @@
+// GET /api/v1/top: the busiest paths.
+#include "admin/ask.hpp"
+#include "admin/body.hpp"
+#include "admin/member_queries.hpp"
+#include "admin/path_visibility.hpp"
+#include "admin/reply.hpp"
+#include "admin/services.hpp"
+#include "storage/backup/recovery_target.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+using nlohmann::json;
+
+constexpr std::size_t kTopDefault = 20;
+
+struct BusyPath {
+    std::string path;
+    std::int64_t reads = 0, writes = 0, bytes = 0;
+
+    static void fields(auto& self, auto&& visit) { visit(self.path, self.reads, self.writes, self.bytes); }
+};
+
+struct TopPathsRequest {
+    static constexpr Topic kTopic = Topic::kPaths;
+    struct Answer {
+        WallTime since{};
+        bool complete = true;
+        std::vector<BusyPath> paths{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.since, self.complete, self.paths); }
+    };
+    PathVisibility visibility;
+
+    static void fields(auto& self, auto&& visit) { visit(self.visibility); }
+};
+
+asio::awaitable<TopPathsRequest::Answer> answer_paths(server::Queries& queries, TopPathsRequest request) {
+    auto query = [visibility = request.visibility](server::QueryContext& context) {
+        const auto& core = context.core();
+        const auto loads = core.inspect().path_loads();
+        TopPathsRequest::Answer answer{
+            WallTime{std::to_underlying(backup::wall_clock()) - core.inspect().status().uptime.count()},
+            loads.complete};
+        const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
+        for (const auto& [path, reads, writes, bytes] : loads.paths)
+            answer.paths.push_back({visibility.redact(core, path), number(reads), number(writes), number(bytes)});
+        return answer;
+    };
+    co_return co_await ask(queries, std::move(query));
+}
+
+json top_json(const Gathered<TopPathsRequest::Answer>& gathered, std::int64_t BusyPath::* by, std::size_t limit) {
+    std::map<std::string_view, BusyPath> sums;
+    auto since = backup::wall_clock();
+    bool complete = true;
+    for (const auto& [server, answer] : gathered.answers) {
+        since = std::min(since, answer.since);
+        complete = complete && answer.complete;
+        for (const auto& busy : answer.paths) {
+            auto& sum = sums[busy.path];
+            sum = {busy.path, sum.reads + busy.reads, sum.writes + busy.writes, sum.bytes + busy.bytes};
+        }
+    }
+    std::vector<BusyPath> used;
+    for (auto& [path, sum] : sums)
+        if (sum.*by != 0) used.push_back(std::move(sum));
+    std::ranges::stable_sort(used, std::ranges::greater{}, by);
+    json body{{"since_ms", std::to_underlying(since)},
+              {"total", used.size()},
+              {"complete", complete},
+              {"paths", json::array()}};
+    put_missing(body, gathered.missing);
+    used.resize(std::min(used.size(), limit));
+    for (const auto& [path, reads, writes, bytes] : used)
+        body["paths"].push_back({{"path", path}, {"reads", reads}, {"writes", writes}, {"bytes", bytes}});
+    return body;
+}
+
+asio::awaitable<http::Response> get_top(Services& services, Call call) {
+    const auto by = call.request.parameter("by").value_or("reads");
+    if (by != "reads" && by != "writes" && by != "bytes") throw BadRequest{"by must be reads, writes or bytes"};
+    const auto limit = count_parameter(call.request, "limit", kTopDefault, kPageMax);
+    if (!limit) throw BadRequest{"limit must be a number above 0"};
+    const auto servers = services.members.select(call.request.parameter("servers"));
+    const TopPathsRequest request{PathVisibility::of(call.caller)};
+    const auto gathered = co_await services.members.ask(servers, request);
+    const auto measure = by == "reads" ? &BusyPath::reads : by == "writes" ? &BusyPath::writes : &BusyPath::bytes;
+    co_return json_reply(top_json(gathered, measure, *limit));
+}
+
+}  // namespace
+
+void add_top_routes(Router& router, Services& services) {
+    services.members.serve<TopPathsRequest>(
+        [&services](TopPathsRequest request) { return answer_paths(services.queries, std::move(request)); });
+    router.add({"GET", "/api/v1/top", AccessRole::kReader,
+                [&services](Call call) { return get_top(services, std::move(call)); }});
+}
+
+}  // namespace zabd::admin

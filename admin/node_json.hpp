@@ -1,0 +1,58 @@
+// Nodes as the JSON text of the API. It is written directly, because building a document took half of a read's time.
+//
+// Format    Members are in alphabetical order, as in all other responses. What the caller may not read is null.
+// Effects   none. Threads: any.
+#pragma once
+
+#include "admin/node_values.hpp"
+#include "core/inspect/tree_query.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::admin {
+
+struct DataShown {
+    Format format = Format::kAuto;
+    std::size_t bytes_max = 0;
+};
+
+[[nodiscard]] std::string stat_text(const wire::Stat& stat);
+[[nodiscard]] std::string acl_text(const wire::AclList& acl);
+[[nodiscard]] std::string data_text(std::string_view data, DataShown shown);
+/// The answer to a write.
+[[nodiscard]] std::string written_text(std::string_view path, const wire::Stat& stat);
+/// One line of an export, with its end.
+[[nodiscard]] std::string export_line(const core::NodeView& node, std::optional<DataShown> data, bool with_acl);
+
+/// A page of children or of search results.
+class ItemPage {
+public:
+    void add(const core::NodeView& node);
+    [[nodiscard]] std::size_t size() const { return size_; }
+
+    struct Children {
+        std::size_t total = 0;
+        std::optional<std::size_t> matching{};
+        std::string_view cursor{};  // of the next page; empty: there is none
+    };
+    /// The whole answer to a read of `node`.
+    [[nodiscard]] std::string as_children_of(const core::NodeView& node, DataShown data,
+                                             const Children& children) const;
+
+    struct Search {
+        std::string_view below;
+        std::size_t scanned = 0;
+        bool hidden_by_acls = false;
+        std::string_view cursor{};
+    };
+    [[nodiscard]] std::string as_result_of(const Search& search) const;
+
+private:
+    std::string items_;
+    std::size_t size_ = 0;
+};
+
+}  // namespace zabd::admin

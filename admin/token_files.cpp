@@ -1,0 +1,72 @@
+#include "admin/token_files.hpp"
+
+#include "base/system/file_call.hpp"
+#include "server/system/server_log.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace zabd::admin {
+namespace {
+
+bool is_pipe(const std::filesystem::path& file) {
+    const FileCall call(file);
+    std::error_code ignored;
+    return std::filesystem::is_other(file, ignored);
+}
+
+}  // namespace
+
+TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change)
+    : io_(io), config_(config), on_change_(std::move(on_change)), timer_(io) {
+    using server::AdminConfig;
+    for (const auto role : {&AdminConfig::operators, &AdminConfig::readers, &AdminConfig::applications}) {
+        const auto& path = (config.*role).token_file;
+        if (!path.empty()) files_.push_back({role, path});
+    }
+}
+
+/// The first read is at once, because a server that reopens after a repair has the tokens of the process's start.
+void TokenFiles::start() {
+    if (files_.empty()) return;
+    reader_.post([this, files = files_]() mutable {
+        std::erase_if(files, [](const File& file) { return is_pipe(file.path); });
+        for (auto& file : files) file.tokens = server::read_token_file(file.path);
+        boost::asio::post(io_, [this, files = std::move(files)] {
+            use(files);
+            if (!files_.empty()) timer_.start(std::chrono::seconds(2), [this] { start(); });
+        });
+    });
+}
+
+void TokenFiles::stop() {
+    files_.clear();
+    timer_.stop();
+}
+
+void TokenFiles::use(const std::vector<File>& files) {
+    std::vector<std::string> problems;
+    for (const auto& [role, path, tokens] : files) {
+        if (!tokens) problems.push_back(tokens.error().where);
+        if (!tokens || *tokens == (config_.*role).tokens) continue;
+        auto before = std::exchange((config_.*role).tokens, *tokens);
+        if (const auto conflict = config_.token_conflict(); !conflict.empty()) {
+            (config_.*role).tokens = std::move(before);
+            problems.push_back(path.string() + ": " + conflict);
+            continue;
+        }
+        on_change_();
+        server::log_info("admin: using the new token in {}", path.string());
+    }
+    for (const auto& problem : problems)
+        if (std::ranges::count(problems_, problem) == 0)
+            server::log_warning("admin: the old token stays valid: {}. Correct the file, or the next start fails",
+                                problem);
+    problems_ = std::move(problems);
+}
+
+}  // namespace zabd::admin

@@ -1,0 +1,42 @@
+// Reads the token files again every few seconds. If a file is unusable, it warns once and keeps the old token.
+//
+// Threads   Used on the admin thread only. The files are read on another one, because their disk may hang.
+#pragma once
+
+#include "base/system/worker.hpp"
+#include "config/config.hpp"
+#include "config/key_values.hpp"
+#include "net/timer.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace zabd::admin {
+
+class TokenFiles {
+public:
+    /// Updates `config`, and then calls `on_change`. The references must outlive the object.
+    TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change);
+
+    void start();
+    void stop();
+
+private:
+    struct File {
+        server::RoleCredentials server::AdminConfig::* role;
+        std::filesystem::path path;
+        Result<server::Tokens> tokens{};
+    };
+    void use(const std::vector<File>& files);
+
+    boost::asio::io_context& io_;
+    server::AdminConfig& config_;
+    std::function<void()> on_change_;
+    std::vector<File> files_;
+    std::vector<std::string> problems_;  // as last logged
+    net::Timer timer_;
+    Worker reader_{Worker::AtEnd::kDrop};
+};
+
+}  // namespace zabd::admin

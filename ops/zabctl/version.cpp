@@ -1,7 +1,0 @@
-#include "ops/zabctl/version.hpp"
-
-namespace zabd::zabctl {
-
-std::string_view version() { return ZABD_VERSION; }
-
-}  // namespace zabd::zabctl

@@ -1,0 +1,34 @@
+// A member's bundle: the directory that `zabd init` writes, and `zabd join` installs.
+#pragma once
+
+#include "programs/setup/files.hpp"
+#include "programs/setup/properties_text.hpp"
+#include "programs/setup/roster.hpp"
+
+#include <string>
+
+namespace zabd::setup {
+
+struct Bundle {
+    Roster roster{};
+    ServerId id{};  // of one of the roster's members
+    PropertiesText settings{};
+    std::string ca{};
+    std::string key_store{};
+    std::string token{};
+    std::string store_environment{};
+    std::string zabctl{};
+    std::string written{};  // the time of its last change, as a line. A later one is greater
+
+    /// Refuses an incomplete copy.
+    static Result<Bundle> read(const Path& directory);
+    /// The roster goes last, so a directory that has it has all files. Returns whether any has changed.
+    [[nodiscard]] Result<bool> write(const Path& directory) const;
+
+    [[nodiscard]] const wire::EnsembleServer& server() const { return roster.members().servers.at(id); }
+    [[nodiscard]] std::string id_line() const;
+};
+
+Result<Roster> read_roster(const Path& directory);
+
+}  // namespace zabd::setup

@@ -1,0 +1,63 @@
+// Puts a bundle's files in place on its machine.
+//
+// Rules     Keys, secrets and data are never replaced. A certificate is, by one for the same key that expires later.
+//           zoo.cfg and store.env follow the bundle until somebody edits them on the machine; the copy of the last bundle
+//           in /etc/zabd/bundle tells. The data of the package's standalone server are set aside.
+// Order     That copy is written last, and every step may be repeated.
+#pragma once
+
+#include "programs/setup/bundle.hpp"
+#include "programs/setup/service.hpp"
+#include "storage/layout.hpp"
+
+#include <optional>
+#include <ostream>
+
+namespace zabd::setup {
+
+class Installation {
+public:
+    /// Refuses a machine that has the files of another server. Changes nothing.
+    static Result<Installation> inspect(const Bundle& bundle, std::ostream& out);
+
+    /// The zoo.cfg that install() leaves. The server lines of an installed one stay.
+    [[nodiscard]] const PropertiesText& settings() const { return settings_; }
+    [[nodiscard]] storage::Layout layout() const;
+
+    /// Returns whether a running server needs a restart.
+    Result<bool> install();
+
+    // After install():
+
+    /// Updates zoo.cfg and zabctl.conf.
+    Result<void> list_members(const wire::EnsembleLines& members);
+    /// From its next start, the server may found an ensemble with all other voters. ZooKeeper's file `initialize` would not
+    /// do: with it, a member that has lost its disk votes, and so may elect one that lacks acknowledged writes.
+    Result<void> allow_founding() const;
+
+private:
+    using Check = Result<void> (Installation::*)(const Path& draft) const;
+
+    Installation(const Bundle& bundle, std::ostream& out) : bundle_(&bundle), out_(&out), settings_(bundle.settings) {}
+
+    Result<void> choose_settings();
+    Result<void> check_unused() const;
+    Result<void> retire_standalone() const;
+    Result<void> install_credentials() const;
+    Result<void> install_store_environment() const;
+    Result<void> check_store_environment(const Path& draft) const;
+    Result<bool> install_settings() const;
+    Result<void> check_settings(const Path& draft) const;
+    Result<void> update_checked(const Path& file, const std::string& text, Check check) const;
+    Result<void> place(const char* name, const std::string& text, bool may_replace, const Access& access) const;
+    Result<void> update(const Path& file, const std::string& text, const Access& access) const;
+
+    const Bundle* bundle_;
+    std::ostream* out_;
+    PropertiesText settings_;
+    std::optional<Bundle> former_;
+    bool has_standalone_ = false;
+    ServiceUser owner_;
+};
+
+}  // namespace zabd::setup

@@ -1,0 +1,57 @@
+// The client for the HTTP endpoint of a zabd server (docs/admin.md). It finds the endpoint from --http, or with the
+// four-letter word `admn` on the client port.
+//
+// - The client authenticates with the first of these: the token in kTokenVariable, the user in kUserVariable, the
+//   operator token of a server on this machine. The latter comes first if that server has no configuration file.
+// - https:// uses the CAs and the client certificate of the settings.
+//
+// Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
+#pragma once
+
+#include "programs/zabctl/command.hpp"
+#include "programs/zabctl/command_failure.hpp"
+#include "programs/zabctl/reply_text.hpp"
+#include "programs/zabctl/settings.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <functional>
+#include <string>
+
+namespace zabd::zabctl {
+
+inline constexpr const char* kTokenVariable = "ZABD_TOKEN";
+inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
+
+struct HttpEndpoint {
+    client::Host host;
+    std::optional<client::Tls> tls{};
+    client::Millis timeout{};                    // for each wait
+    std::string_view method = "GET";             // requests have no body
+    bool loopback_only = false;                  // as reported by `admn`
+    std::optional<std::uint16_t> client_port{};  // set if the endpoint was found through this port
+    std::string prefix{};                        // the sub-path of a proxy: "/zabd"
+};
+
+/// The server has answered with 503, as without a quorum.
+struct Unavailable : Failure {
+    explicit Unavailable(const Failure& failure) : Failure(failure) {}
+};
+
+CLI::Option* http_option(CLI::App& app, std::string& given);
+/// `given` is the value of --http. If it is empty, takes the endpoint of the first server that serves, or else of the
+/// first that answers. The shell's server comes first. The host is always one that the user has named, so no server can
+/// redirect credentials elsewhere. `servers` are asked in place of those, unless it is empty.
+boost::asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given,
+                                                   std::vector<client::Host> servers);
+inline auto http_endpoint(Context& context, std::string given) { return http_endpoint(context, std::move(given), {}); }
+
+/// Percent-encodes text, except for slashes.
+[[nodiscard]] std::string url_escaped(std::string_view text);
+
+/// `target` is the path and query. Streams the body to `on_body`. The caller must detect a truncated body.
+boost::asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
+                                       std::function<void(std::string_view)> on_body);
+boost::asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target);
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,25 @@
+#include "programs/zabctl/skipped_nodes.hpp"
+
+#include "programs/zabctl/command_failure.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+
+namespace zabd::zabctl {
+
+void SkippedNodes::add(std::string path) {
+    constexpr std::size_t kNamedPaths = 20;
+    if (++count_ <= kNamedPaths) first_.push_back(std::move(path));
+}
+
+void SkippedNodes::report() const {
+    if (count_ == 0) return;
+    const auto more = count_ > first_.size() ? fmt::format(" and {} more", count_ - first_.size()) : std::string();
+    throw Failure(kNotAllowed, fmt::format("skipped nodes whose ACL does not permit reading: {}{}; --auth "
+                                           "scheme:credentials or `addauth` adds an identity",
+                                           fmt::join(first_, ", "), more));
+}
+
+}  // namespace zabd::zabctl
