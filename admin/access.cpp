@@ -126,13 +126,13 @@ std::optional<Refused> check_write(const http::Request& request, bool accepts_fi
 }
 
 /// If credentials are listed for several roles, the last of these counts.
-constexpr std::pair<AccessRole, server::RoleCredentials server::AdminConfig::*> kGrantedRoles[] = {
-    {AccessRole::kReader, &server::AdminConfig::readers},
-    {AccessRole::kApplication, &server::AdminConfig::applications},
-    {AccessRole::kOperator, &server::AdminConfig::operators},
+constexpr std::pair<AccessRole, config::RoleCredentials config::AdminConfig::*> kGrantedRoles[] = {
+    {AccessRole::kReader, &config::AdminConfig::readers},
+    {AccessRole::kApplication, &config::AdminConfig::applications},
+    {AccessRole::kOperator, &config::AdminConfig::operators},
 };
 
-Caller certificate_holder(const server::AdminConfig& config, const std::vector<std::string>& subjects) {
+Caller certificate_holder(const config::AdminConfig& config, const std::vector<std::string>& subjects) {
     auto caller = named(AccessRole::kReader, "x509:" + subjects.front());
     for (const auto& [role, credentials] : kGrantedRoles)
         if (std::ranges::find_first_of(subjects, (config.*credentials).certificates) != subjects.end())
@@ -159,7 +159,7 @@ bool Networks::contains(const std::string& address) const {
 }
 
 std::optional<std::string> TrustedProxies::caller_address(std::string peer, std::string_view forwarded_for) const {
-    for (auto entries = server::comma_list(forwarded_for); !entries.empty() && networks_.contains(peer);
+    for (auto entries = config::comma_list(forwarded_for); !entries.empty() && networks_.contains(peer);
          entries.pop_back()) {
         auto earlier = forwarded_address(entries.back());
         if (!earlier) return std::nullopt;
@@ -168,13 +168,13 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
     return peer;
 }
 
-void Access::update_config(const server::Config& config) {
+void Access::update_config(const config::Config& config) {
     clients_must_authenticate_ = config.requires_authentication();
     for (const auto& [role, credentials] : kGrantedRoles)
         (config_.*credentials).tokens = (config.admin.*credentials).tokens;
 }
 
-Access::Access(const server::Config& config)
+Access::Access(const config::Config& config)
     : config_(config.admin),
       monitors_(config.admin.monitors),
       anonymous_readers_(config.admin.anonymous_readers),

@@ -71,9 +71,9 @@ public:
     static constexpr std::chrono::milliseconds kDelayMax{2000};
     static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
-    explicit Access(const server::Config& config);
+    explicit Access(const config::Config& config);
     /// Call after a reconfiguration, which may have closed the last port for anonymous clients, and after a token has changed.
-    void update_config(const server::Config& config);
+    void update_config(const config::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
     /// Refuses cross-site requests and those with a foreign Host header; returns nullopt if the request is accepted.
@@ -97,7 +97,7 @@ private:
     void add_connection_identities(Caller& caller, const http::Request& request) const;
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
-    server::AdminConfig config_;
+    config::AdminConfig config_;
     Networks monitors_;
     Networks anonymous_readers_;
     std::string token_hint_;  // ends each 401

@@ -44,12 +44,12 @@ constexpr std::chrono::milliseconds kStopMax{200};  // for coroutines to end aft
 
 /// Everybody who reaches the provider's port may read the metrics, so any Host header is accepted. If the port listens
 /// on loopback only, pages of other sites must not reach it through a browser on this machine.
-server::Config metrics_access(server::Config config) {
+config::Config metrics_access(config::Config config) {
     config.admin.address = config.metrics.address;
     return config;
 }
 
-std::string url_of(const server::AdminConfig& admin, std::uint16_t port) {
+std::string url_of(const config::AdminConfig& admin, std::uint16_t port) {
     const bool all = admin.address.empty() || admin.address == "0.0.0.0" || admin.address == "::";
     return fmt::format("{}://{}/", admin.tls ? "https" : "http",
                        host_port_text(all ? "127.0.0.1" : admin.address, port));
@@ -58,7 +58,7 @@ std::string url_of(const server::AdminConfig& admin, std::uint16_t port) {
 }  // namespace
 
 struct Admin::Impl final : public server::RuntimeObserver {
-    Impl(const server::Config& given, server::Runtime& runtime, std::unique_ptr<AuditLog> audit_log)
+    Impl(const config::Config& given, server::Runtime& runtime, std::unique_ptr<AuditLog> audit_log)
         : config(given),
           audit(std::move(audit_log)),
           queries(runtime.queries()),
@@ -243,7 +243,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
     // that are still suspended are destroyed with the io_context, not resumed.
-    server::Config config;  // a reconfiguration updates its members and client port
+    config::Config config;  // a reconfiguration updates its members and client port
     std::unique_ptr<AuditLog> audit;
     StageHistograms stages;
     asio::io_context io{1};
@@ -277,7 +277,7 @@ Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), addresses_(im
 
 Admin::~Admin() { stop(); }
 
-Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server::Runtime& runtime,
+Result<std::unique_ptr<Admin>> Admin::open(const config::Config& config, server::Runtime& runtime,
                                            std::vector<net::HandedPort> inherited) {
     auto audit = ZABD_TRY(AuditLog::open(config));
     auto impl = std::make_unique<Impl>(with_local_token(config), runtime, std::move(audit));

@@ -36,7 +36,7 @@ public:
 
     /// ErrorKind::kIo: a configured port is in use, or the audit log cannot be opened. If the default port is in use,
     /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `inherited`: from a hot restart.
-    static Result<std::unique_ptr<Admin>> open(const server::Config& config, server::Runtime& runtime,
+    static Result<std::unique_ptr<Admin>> open(const config::Config& config, server::Runtime& runtime,
                                                std::vector<net::HandedPort> inherited);
     /// Calls stop() if it has not been called.
     ~Admin();

@@ -137,7 +137,7 @@ struct CallerSessions::Slots {
     asio::steady_timer freed;
 };
 
-CallerSessions::CallerSessions(asio::io_context& io, const server::Config& config, server::Queries& queries,
+CallerSessions::CallerSessions(asio::io_context& io, const config::Config& config, server::Queries& queries,
                                http::Capacity& capacity, const ReadGate& gate)
     : config_(config),
       queries_(queries),

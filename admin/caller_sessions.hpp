@@ -65,7 +65,7 @@ public:
     static constexpr std::chrono::milliseconds kOperationMax{5000};  // for each operation, and to connect
 
     /// The references must outlive this object.
-    CallerSessions(boost::asio::io_context& io, const server::Config& config, server::Queries& queries,
+    CallerSessions(boost::asio::io_context& io, const config::Config& config, server::Queries& queries,
                    http::Capacity& capacity, const ReadGate& gate);
 
     [[nodiscard]] boost::asio::awaitable<CallerClient> shared(const Caller& caller);
@@ -103,7 +103,7 @@ private:
     /// Waits for exclusive use of a session. Pass SessionId::kNone to open one; an address opens one at a time.
     boost::asio::awaitable<std::shared_ptr<void>> acquire_slot(SessionId id, std::string address);
 
-    const server::Config& config_;
+    const config::Config& config_;
     server::Queries& queries_;
     boost::asio::any_io_executor executor_;
     http::Capacity& capacity_;

@@ -13,7 +13,7 @@ wire::Endpoint client_endpoint(const wire::EnsembleServer& member, std::uint16_t
     return member.for_clients().value_or(wire::Endpoint{member.host, own_client_port});
 }
 
-std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ensemble, std::uint16_t own_client_port) {
+std::map<ServerId, wire::Endpoint> client_endpoints(const config::Ensemble& ensemble, std::uint16_t own_client_port) {
     std::map<ServerId, wire::Endpoint> endpoints;
     std::map<std::pair<std::string, std::uint16_t>, std::size_t> members_at;
     const auto key = [](const wire::Endpoint& at) { return std::pair(canonical_host(at.host), at.port); };
@@ -28,7 +28,7 @@ std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ense
     return endpoints;
 }
 
-std::optional<client::Tls> own_client_tls(const server::Config& config) {
+std::optional<client::Tls> own_client_tls(const config::Config& config) {
     if (!config.secure_port) return std::nullopt;
     const auto& own = config.client_tls;
     return client::Tls{.ca = own.trust_store.location,
@@ -38,7 +38,7 @@ std::optional<client::Tls> own_client_tls(const server::Config& config) {
                        .check_server_name = own.checks_server_host};
 }
 
-bool has_local_plain_port(const server::Config& config) {
+bool has_local_plain_port(const config::Config& config) {
     return config.secure_port && config.has_plain_port && is_loopback(config.client_address);
 }
 

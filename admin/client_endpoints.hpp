@@ -17,13 +17,13 @@ namespace zabd::admin {
 
 /// Where to probe the other members. Omits a member whose client port is unknown: its line in zoo.cfg has none, and
 /// this server's port belongs to another member on that host.
-[[nodiscard]] std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ensemble,
+[[nodiscard]] std::map<ServerId, wire::Endpoint> client_endpoints(const config::Ensemble& ensemble,
                                                                   std::uint16_t own_client_port);
 
 /// This server presents its own certificate when it probes the secure ports of other servers.
-[[nodiscard]] std::optional<client::Tls> own_client_tls(const server::Config& config);
+[[nodiscard]] std::optional<client::Tls> own_client_tls(const config::Config& config);
 
 /// Whether this server has a secure port, and a plain one only for its own machine.
-[[nodiscard]] bool has_local_plain_port(const server::Config& config);
+[[nodiscard]] bool has_local_plain_port(const config::Config& config);
 
 }  // namespace zabd::admin

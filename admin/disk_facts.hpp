@@ -33,14 +33,14 @@ struct DiskFacts {
 class DiskFactsReader {
 public:
     /// `config` must outlive the object.
-    explicit DiskFactsReader(const server::Config& config) : config_(config) {}
+    explicit DiskFactsReader(const config::Config& config) : config_(config) {}
 
     [[nodiscard]] boost::asio::awaitable<DiskFacts> read();
 
 private:
     void begin_calls();
 
-    const server::Config& config_;
+    const config::Config& config_;
     std::optional<BackgroundCall<DiskFacts::Data>> data_;
     std::optional<BackgroundCall<DiskFacts::Log>> log_;
 };

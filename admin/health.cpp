@@ -108,7 +108,7 @@ Check serving_check(const wire::HealthRecord& record) {
     return {.name = "serving", .ok = true, .reason = "the server answers clients"};
 }
 
-Check disk_check(const wire::HealthRecord& record, const server::Config& config) {
+Check disk_check(const wire::HealthRecord& record, const config::Config& config) {
     const auto* full = record.warning(wire::WarningKind::kDiskFull);
     if (const auto hangs = server::hang_warnings(config); !full && !hangs.empty())
         return {.name = "disk", .ok = true, .reason = fmt::format("{}", fmt::join(hangs, "; "))};
@@ -124,7 +124,7 @@ awaitable<http::Response> live(std::shared_ptr<Probe> probe) {
     co_return health_reply(checks);
 }
 
-awaitable<http::Response> ready(std::shared_ptr<Probe> probe, const server::Config& config) {
+awaitable<http::Response> ready(std::shared_ptr<Probe> probe, const config::Config& config) {
     auto task = probe->check();
     const auto record = co_await std::move(task);
     std::vector<Check> checks{answers_check(record)};

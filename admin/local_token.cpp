@@ -43,12 +43,12 @@ Result<std::string> create_private_token(const std::filesystem::path& file) {
 }
 
 /// Generated or configured. Empty: the token is in zoo.cfg itself, or there is none.
-std::filesystem::path operator_token_file(const server::Config& config) {
+std::filesystem::path operator_token_file(const config::Config& config) {
     const auto& configured = config.admin.operators.token_file;
     return configured.empty() ? local_token_file(config) : std::filesystem::absolute(configured);
 }
 
-std::string token_announcement(const server::Config& config, std::uint16_t first_client_port) {
+std::string token_announcement(const config::Config& config, std::uint16_t first_client_port) {
     if (config.file.empty())
         return fmt::format("{} {}", first_client_port, std::filesystem::absolute(config.data_dir).string());
     // A reconfiguration may have changed the ports since the start. 0 in the configuration has chosen a free one.
@@ -59,12 +59,12 @@ std::string token_announcement(const server::Config& config, std::uint16_t first
 
 }  // namespace
 
-std::filesystem::path local_token_file(const server::Config& config) {
+std::filesystem::path local_token_file(const config::Config& config) {
     if (!config.admin.local_token) return {};
     return std::filesystem::absolute(config.layout().file(storage::SideFile::kOperatorToken));
 }
 
-server::Config with_local_token(server::Config config) {
+config::Config with_local_token(config::Config config) {
     config.admin.local_token = config.admin.enabled && config.admin.operators.tokens[0].empty();
     const auto file = local_token_file(config);
     if (file.empty()) return config;
@@ -83,14 +83,14 @@ server::Config with_local_token(server::Config config) {
     return config;
 }
 
-std::string token_hint(const server::Config& config) {
+std::string token_hint(const config::Config& config) {
     if (config.admin.operators.tokens[0].empty()) return {};
     const auto file = operator_token_file(config);
     return "This server's operator token is " +
            (file.empty() ? "zabd.admin.operatorToken in its configuration" : "in its file " + file.string());
 }
 
-TokenListeners announce_local_token(boost::asio::io_context& io, const server::Config& config,
+TokenListeners announce_local_token(boost::asio::io_context& io, const config::Config& config,
                                     const ServerPorts& ports) {
     TokenListeners listeners;
     // With mTLS, zabctl has credentials already, and a token would cost it the identity of its certificate.

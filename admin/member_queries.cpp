@@ -41,7 +41,7 @@ struct MemberQueries::Round {
 };
 
 /// Request numbers start at the current time, so that a late response to an earlier process matches none of ours.
-MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, const server::Config& config)
+MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, const config::Config& config)
     : io_(io),
       queries_(queries),
       config_(config),
@@ -55,7 +55,7 @@ asio::awaitable<void> MemberQueries::update_members() {
     const auto members = co_await admin::ask(queries_, std::move(query));
     overruling_.reset();
     if (members.membership.has_quorums_of(config_.ensemble->membership)) co_return;
-    overruling_ = server::Ensemble{.self = self_,
+    overruling_ = config::Ensemble{.self = self_,
                                    .servers = config_.ensemble->localized(members.lines).servers,
                                    .membership = members.membership,
                                    .config_text = members.text};

@@ -66,12 +66,12 @@ public:
     static constexpr std::chrono::milliseconds kTimeout{2000};
 
     /// All arguments must outlive the object.
-    MemberQueries(boost::asio::io_context& io, server::Queries& queries, const server::Config& config);
+    MemberQueries(boost::asio::io_context& io, server::Queries& queries, const config::Config& config);
 
     /// 0 on a standalone server.
     [[nodiscard]] ServerId self() const { return self_; }
     /// The members as configured, unless the stored list overrules our file. nullopt on a standalone server.
-    [[nodiscard]] const std::optional<server::Ensemble>& in_force() const {
+    [[nodiscard]] const std::optional<config::Ensemble>& in_force() const {
         return overruling_ ? overruling_ : config_.ensemble;
     }
     /// Asks the core for in_force(), which can change with the role and by a reconfiguration.
@@ -130,10 +130,10 @@ private:
 
     boost::asio::io_context& io_;
     server::Queries& queries_;
-    const server::Config& config_;
+    const config::Config& config_;
     const ServerId self_;
     const bool answers_;
-    std::optional<server::Ensemble> overruling_;
+    std::optional<config::Ensemble> overruling_;
     std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
     std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by request number
     std::int64_t next_number_;

@@ -12,11 +12,11 @@
 
 namespace zabd::admin {
 
-OpenedSessions::OpenedSessions(const server::Config& config, server::Queries& queries)
+OpenedSessions::OpenedSessions(const config::Config& config, server::Queries& queries)
     : queries_(queries),
       address_max_(config.net.connections_per_address_max),
       total_max_(
-          std::max<std::size_t>(1000, server::memory_budget(config, server::memory_limit()).state / (32 << 10))) {}
+          std::max<std::size_t>(1000, config::memory_budget(config, server::memory_limit()).state / (32 << 10))) {}
 
 bool OpenedSessions::is_full(const std::string& address) const {
     if (address_max_ == 0 || opened_.size() < address_max_) return false;

@@ -22,7 +22,7 @@ namespace zabd::admin {
 class OpenedSessions {
 public:
     /// `queries` must outlive the object.
-    OpenedSessions(const server::Config& config, server::Queries& queries);
+    OpenedSessions(const config::Config& config, server::Queries& queries);
 
     /// Throws RequestFailed at a limit.
     boost::asio::awaitable<void> require_room(std::string address);

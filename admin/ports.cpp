@@ -23,7 +23,7 @@ constexpr std::size_t kSessionBytes = 128 << 10;
 /// The process's memory account, measured as often as it asks for. A measurement costs as much as a request.
 class FreeMemory {
 public:
-    explicit FreeMemory(server::MemoryLimit limit) : limit_(std::move(limit)) {}
+    explicit FreeMemory(config::MemoryLimit limit) : limit_(std::move(limit)) {}
 
     [[nodiscard]] std::uint64_t free_bytes() {
         measure_if_due();
@@ -45,7 +45,7 @@ private:
         due_ = now + account.interval();
     }
 
-    server::MemoryLimit limit_;
+    config::MemoryLimit limit_;
     std::chrono::steady_clock::time_point due_{};
     std::size_t used_by_requests_ = 0;
     std::uint64_t free_bytes_ = 0;
@@ -59,15 +59,15 @@ http::Capacity::Share share_of(std::size_t descriptors, std::size_t connections_
 }
 
 /// The loan grows only while as much memory is free as it may take itself. So it ends at half of what was free.
-http::Options endpoint_options(const server::Config& config, std::shared_ptr<net::SpareDescriptors> spare) {
-    const auto memory = std::make_shared<FreeMemory>(server::memory_budget(config, server::memory_limit()).limit);
+http::Options endpoint_options(const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare) {
+    const auto memory = std::make_shared<FreeMemory>(config::memory_budget(config, server::memory_limit()).limit);
     const auto connection_bytes = kConnectionBytes * (config.admin.tls ? 2 : 1);
     auto lender = [=, spare = std::move(spare)](http::Capacity::Loan loan, bool grows) {
         if (grows && loan.connections * connection_bytes + loan.sessions * kSessionBytes > memory->free_bytes())
             return false;
         return spare->try_borrow(loan.connections + loan.sessions);
     };
-    const auto descriptors = server::descriptor_budget(config, server::descriptor_limit()).admin_port;
+    const auto descriptors = config::descriptor_budget(config, server::descriptor_limit()).admin_port;
     http::Options options;
     options.capacity = std::make_shared<http::Capacity>(share_of(descriptors, kEndpointConnections), std::move(lender));
     options.memory_bytes_max = [memory](std::size_t used) { return memory->request_bytes_max(used); };
@@ -77,15 +77,15 @@ http::Options endpoint_options(const server::Config& config, std::shared_ptr<net
     return options;
 }
 
-http::Options metrics_options(const server::Config& config) {
-    const auto descriptors = server::descriptor_budget(config, server::descriptor_limit()).metrics_port;
+http::Options metrics_options(const config::Config& config) {
+    const auto descriptors = config::descriptor_budget(config, server::descriptor_limit()).metrics_port;
     http::Options options;
     options.capacity = std::make_shared<http::Capacity>(share_of(descriptors, kMetricsConnections));
     options.body_bytes_max = 0;
     return options;
 }
 
-std::string port_name(const server::Listener& listener) {
+std::string port_name(const config::Listener& listener) {
     return listener.name() + " " + host_port_text(listener.address, listener.port);
 }
 
@@ -93,13 +93,13 @@ std::string port_name(const server::Listener& listener) {
 
 void log_failure(std::string_view why) { server::log_error("admin: a request failed: {}", printable(why)); }
 
-Ports::Ports(boost::asio::io_context& io, const server::Config& config, std::shared_ptr<net::SpareDescriptors> spare)
+Ports::Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare)
     : io_(io), config_(config), endpoint_options_(endpoint_options(config, std::move(spare))), timer_(io) {}
 
 Result<void> Ports::open(const Handlers& handlers, std::vector<net::HandedPort> inherited) {
     constexpr std::chrono::seconds kInheritedPauseMax{
         2};  // if the server takes longer to join, health checks must say so
-    std::vector<server::Listener> wanted;
+    std::vector<config::Listener> wanted;
     for (const auto kind : {Kind::kAdmin, Kind::kSecureMetrics, Kind::kMetrics})
         if (auto listener = listener_to_open(config_, kind)) wanted.push_back(std::move(*listener));
     // Close the others first: a new port may need their numbers.
@@ -117,11 +117,11 @@ Result<void> Ports::open(const Handlers& handlers, std::vector<net::HandedPort> 
     return {};
 }
 
-Result<void> Ports::open_one(const server::Listener& listener, const Handlers& handlers,
+Result<void> Ports::open_one(const config::Listener& listener, const Handlers& handlers,
                              std::vector<net::HandedPort>& inherited) {
     const bool is_endpoint = listener.kind == Kind::kAdmin;
     auto options = is_endpoint ? endpoint_options_ : metrics_options(config_);
-    if (listener.tls) options.tls = server::endpoint_options(*listener.tls, config_.tls_ticket_seconds);
+    if (listener.tls) options.tls = config::endpoint_options(*listener.tls, config_.tls_ticket_seconds);
     options.on_failure = log_failure;
     Port port{port_name(listener), std::make_unique<http::Server>(io_, std::move(options),
                                                                   is_endpoint ? handlers.endpoint : handlers.metrics)};

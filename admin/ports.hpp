@@ -18,14 +18,14 @@ namespace zabd::admin {
 
 class Ports {
 public:
-    using Kind = server::Listener::Kind;
+    using Kind = config::Listener::Kind;
     struct Handlers {
         http::Handler endpoint;
         http::Handler metrics;
     };
 
     /// The references must outlive the object.
-    Ports(boost::asio::io_context& io, const server::Config& config, std::shared_ptr<net::SpareDescriptors> spare);
+    Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare);
 
     /// Binds the configured ports, except those that are `inherited`, which are paused. See Admin::open() for errors.
     Result<void> open(const Handlers& handlers, std::vector<net::HandedPort> inherited);
@@ -44,11 +44,11 @@ private:
         std::string name;
         std::unique_ptr<http::Server> server;
     };
-    Result<void> open_one(const server::Listener& listener, const Handlers& handlers,
+    Result<void> open_one(const config::Listener& listener, const Handlers& handlers,
                           std::vector<net::HandedPort>& inherited);
 
     boost::asio::io_context& io_;
-    const server::Config& config_;
+    const config::Config& config_;
     http::Options endpoint_options_;
     std::map<Kind, Port> ports_;
     net::Timer timer_;

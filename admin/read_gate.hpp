@@ -24,7 +24,7 @@ inline constexpr const char* kStaleHeader = "X-Zabd-Stale";
 class ReadGate {
 public:
     /// The references must outlive the object.
-    ReadGate(const server::Config& config, server::Queries& queries) : config_(config), queries_(queries) {}
+    ReadGate(const config::Config& config, server::Queries& queries) : config_(config), queries_(queries) {}
 
     /// Removes the parameter from the request. Throws BadRequest.
     [[nodiscard]] static bool must_be_linearizable(const Route& route, http::Request& request);
@@ -39,7 +39,7 @@ public:
     void set_quorum(bool has_quorum) { has_quorum_ = has_quorum; }
 
 private:
-    const server::Config& config_;
+    const config::Config& config_;
     server::Queries& queries_;
     bool has_quorum_ = false;
 };

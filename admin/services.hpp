@@ -33,7 +33,7 @@ class WaitList;         // wait_list.hpp
 
 struct Services {
     boost::asio::io_context& io;
-    const server::Config& config;
+    const config::Config& config;
     server::Queries& queries;
     server::DataAccess& data;
     CallerSessions& sessions;

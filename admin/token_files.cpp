@@ -21,9 +21,9 @@ bool is_pipe(const std::filesystem::path& file) {
 
 }  // namespace
 
-TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change)
+TokenFiles::TokenFiles(boost::asio::io_context& io, config::AdminConfig& config, std::function<void()> on_change)
     : io_(io), config_(config), on_change_(std::move(on_change)), timer_(io) {
-    using server::AdminConfig;
+    using config::AdminConfig;
     for (const auto role : {&AdminConfig::operators, &AdminConfig::readers, &AdminConfig::applications}) {
         const auto& path = (config.*role).token_file;
         if (!path.empty()) files_.push_back({role, path});
@@ -35,7 +35,7 @@ void TokenFiles::start() {
     if (files_.empty()) return;
     reader_.post([this, files = files_]() mutable {
         std::erase_if(files, [](const File& file) { return is_pipe(file.path); });
-        for (auto& file : files) file.tokens = server::read_token_file(file.path);
+        for (auto& file : files) file.tokens = config::read_token_file(file.path);
         boost::asio::post(io_, [this, files = std::move(files)] {
             use(files);
             if (!files_.empty()) timer_.start(std::chrono::seconds(2), [this] { start(); });

@@ -17,21 +17,21 @@ namespace zabd::admin {
 class TokenFiles {
 public:
     /// Updates `config`, and then calls `on_change`. The references must outlive the object.
-    TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change);
+    TokenFiles(boost::asio::io_context& io, config::AdminConfig& config, std::function<void()> on_change);
 
     void start();
     void stop();
 
 private:
     struct File {
-        server::RoleCredentials server::AdminConfig::* role;
+        config::RoleCredentials config::AdminConfig::* role;
         std::filesystem::path path;
-        Result<server::Tokens> tokens{};
+        Result<config::Tokens> tokens{};
     };
     void use(const std::vector<File>& files);
 
     boost::asio::io_context& io_;
-    server::AdminConfig& config_;
+    config::AdminConfig& config_;
     std::function<void()> on_change_;
     std::vector<File> files_;
     std::vector<std::string> problems_;  // as last logged

@@ -30,7 +30,7 @@ constexpr Millis kWantedMembersInterval{1000};
 constexpr Millis kJoinerTimeout{5000};  // short, because the file is not read meanwhile
 
 /// It also has an identity of each scheme that the server demands of its clients.
-Caller server_itself(const server::Config& config) {
+Caller server_itself(const config::Config& config) {
     constexpr const char* kName = "zabd.wantedMembersFile";
     Caller caller;
     caller.address = "127.0.0.1";
@@ -120,7 +120,7 @@ asio::awaitable<void> WantedMembers::run() {
 asio::awaitable<Result<wire::EnsembleLines>> WantedMembers::read() {
     const auto lines = std::make_shared<Result<wire::EnsembleLines>>();
     auto reading = client::run_in_background(
-        [lines, file = services_.config.wanted_members_file] { *lines = server::read_wanted_members(file); },
+        [lines, file = services_.config.wanted_members_file] { *lines = config::read_wanted_members(file); },
         [this] { return stopped_; });
     const bool finished = co_await std::move(reading);
     if (!finished) co_return wire::EnsembleLines();

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 /// Scales the checkpoint's memory to `bytes_max`, unless the operator has configured it.
@@ -83,4 +83,4 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std:
     return budget;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 inline constexpr std::uint64_t kMiB = 1 << 20;
 
@@ -44,4 +44,4 @@ struct DescriptorBudget {
 [[nodiscard]] DescriptorBudget descriptor_budget(const Config& config, std::size_t limit,
                                                  std::size_t io_thread_count = 0);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

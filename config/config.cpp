@@ -25,7 +25,7 @@
 #include <string_view>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr milliseconds kTickDefault{3000};  // ZooKeeper's default. Without a file, Config's default applies
@@ -268,4 +268,4 @@ Result<Config> read_config(const std::filesystem::path& file, const Overrides& o
     return read_with_flags(file, overrides, [](const char*) { return nullptr; }, scripts).config;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

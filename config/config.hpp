@@ -30,7 +30,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 using std::chrono::milliseconds;
 
@@ -248,4 +248,4 @@ inline constexpr std::string_view kFourLetterWords[] = {"conf", "cons", "crst", 
                                                         "gtmk", "hash", "isro", "mntr", "ruok", "srst",
                                                         "srvr", "stat", "stmk", "wchc", "wchp", "wchs"};
 
-}  // namespace zabd::server
+}  // namespace zabd::config

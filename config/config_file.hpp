@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// Reads the file again, with the flags of the first reading: no script runs. May be called on any thread.
 using Reread = std::function<Result<Config>()>;
@@ -33,4 +33,4 @@ struct ConfigReading {
 [[nodiscard]] ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
                                             const GetEnvironment& environment, Scripts scripts = Scripts::kIfTrusted);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr std::size_t kPacketOverheadBytes = 4096;  // bytes of a packet besides its transaction or request
@@ -80,4 +80,4 @@ tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBu
             .on_warning = report_warning};
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

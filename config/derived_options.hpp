@@ -7,7 +7,7 @@
 #include "net/client_server.hpp"
 #include "net/tls/endpoint.hpp"
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// `start`: wall-clock time at which the server started.
 [[nodiscard]] core::Options core_options(const Config& config, WallTime start);
@@ -18,4 +18,4 @@ void share_memory(const MemoryBudget& budget, core::Options& options);
                                                       unsigned cpus);
 [[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t ticket_seconds = 0);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// The value of a key in the file or in a JVM flag.
 struct GivenValue {
@@ -75,4 +75,4 @@ struct ConfigDraft {
     }
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -16,7 +16,7 @@
 #include <cerrno>
 #include <set>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 namespace fs = std::filesystem;
@@ -125,4 +125,4 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
                         target);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

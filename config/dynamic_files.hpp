@@ -10,7 +10,7 @@
 
 #include <filesystem>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// Of zoo.cfg or a dynamic file. An error names the file.
 Result<std::string> config_file_text(const std::filesystem::path& file);
@@ -28,4 +28,4 @@ Result<std::filesystem::path> write_dynamic_file(const std::filesystem::path& st
 /// lines stay. zoo.cfg.bak gets the former text, unless it exists. `lines` have one for this server.
 Result<void> write_config_files(const Config& config, const EnsembleLines& lines);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

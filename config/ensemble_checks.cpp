@@ -12,7 +12,7 @@
 #include <map>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 
 Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
     const auto file = data_dir / "myid";
@@ -235,4 +235,4 @@ Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
     return set_client_endpoints(name, line, draft);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// Reads the first line of DIR/myid.
 Result<ServerId> read_myid(const std::filesystem::path& data_dir);
@@ -19,4 +19,4 @@ Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft);
 void warn_of_repeated_servers(const std::vector<Property>& lines, const std::string& name,
                               std::vector<std::string>& warnings);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

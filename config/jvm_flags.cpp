@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr const char* kServiceDirectory = "/etc/zabd";
@@ -179,4 +179,4 @@ Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const G
     return flags;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 struct JvmFlag {
     std::string text;   // "-Dzookeeper.skipACL=yes"
@@ -42,4 +42,4 @@ enum class Scripts { kIfTrusted, kRun };
                                                           const GetEnvironment& environment,
                                                           Scripts scripts = Scripts::kIfTrusted);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

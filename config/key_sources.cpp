@@ -11,7 +11,7 @@
 #include <map>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 bool is_unprefixed_property(std::string_view name) { return config_keys().has(name, &KeyTraits::bare_flag); }
@@ -120,4 +120,4 @@ bool names_file_of_flags(std::string_view flag) {
     return flag.starts_with('@') || flag.starts_with("-XX:VMOptionsFile");
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

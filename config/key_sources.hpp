@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// ZooKeeper's prefix for the Java property of a key.
 inline constexpr std::string_view kPropertyPrefix = "zookeeper.";
@@ -46,4 +46,4 @@ struct MergedSettings {
 [[nodiscard]] bool affects_zabd(std::string_view flag);
 [[nodiscard]] bool names_file_of_flags(std::string_view flag);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -3,7 +3,7 @@
 #include "base/suggestions.hpp"
 #include "base/text.hpp"
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 bool matches(std::string_view pattern, std::string_view name) {
@@ -67,4 +67,4 @@ std::string KeyTable::similar_to(std::string_view name) const {
     return closest;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

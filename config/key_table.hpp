@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 struct KeyTraits {
     // Flags of the JVM.
@@ -69,4 +69,4 @@ private:
     std::vector<std::pair<std::string, KeyTraits>> marks_;
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::config

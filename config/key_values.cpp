@@ -17,7 +17,7 @@
 #include <algorithm>
 #include <map>
 
-namespace zabd::server {
+namespace zabd::config {
 
 KeyValue KeyValue::checked_by(Check check) const {
     const auto checked = [inner = parse, check](KeyInput input) {
@@ -312,4 +312,4 @@ Result<Tokens> read_token_file(const std::filesystem::path& file) {
     return tokens;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

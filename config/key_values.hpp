@@ -23,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// The result of applying a value.
 struct KeyOutcome {
@@ -176,4 +176,4 @@ using Tokens = std::array<std::string, 2>;
 /// Reads such a file again.
 [[nodiscard]] Result<Tokens> read_token_file(const std::filesystem::path& file);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr const char* kAsAbove = "";  // the key shares the previous key's line in the manual
@@ -610,4 +610,4 @@ std::vector<Setting> settings_in_force(const Config& at_start, const zab::Config
     return settings;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

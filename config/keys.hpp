@@ -10,7 +10,7 @@
 
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// The rows, bound to the fields of `draft`, which must outlive them.
 [[nodiscard]] KeyTable keys_of(ConfigDraft& draft);
@@ -26,4 +26,4 @@ namespace zabd::server {
 [[nodiscard]] std::vector<Setting> settings_in_force(const Config& at_start, const zab::Configuration& members,
                                                      const MemoryBudget& budget);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

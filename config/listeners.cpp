@@ -13,7 +13,7 @@
 #include <functional>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 void describe_access(const Config& config, Listener& listener) {
@@ -244,4 +244,4 @@ std::optional<Endpoint> former_election_port(const Config& config) {
     return Endpoint{former.host, former.election_port};
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 struct Listener : core::Listener {
     std::optional<tls::Options> tls{};
@@ -69,4 +69,4 @@ void close_plain_port(Config& config);
 /// this is the port in its files: a machine that replaces a dead one may have stored the dead one's line.
 [[nodiscard]] std::optional<Endpoint> former_election_port(const Config& config);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

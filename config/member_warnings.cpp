@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 /// A wildcard, or a line without client ports, asks for nothing in that respect.
@@ -79,4 +79,4 @@ std::string plaintext_members_warning(const wire::EnsembleLines& members, const 
         fmt::join(open, ", "));
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// `file`: the lines of zoo.cfg or its dynamic file.
 [[nodiscard]] std::string overruled_lines_warning(const wire::EnsembleLines& members, const wire::EnsembleLines& file);
@@ -30,4 +30,4 @@ inline constexpr const char* kWithheldPortWarning =
     "the plaintext port in this member's stored line stays closed, because its files have none. Before a restart, "
     "remove the port with zabctl reconfig, or add it to the files";
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 std::string_view without_quotes(std::string_view value) {
@@ -69,4 +69,4 @@ std::optional<std::filesystem::path> data_directory_meant(std::string_view writt
     return std::nullopt;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

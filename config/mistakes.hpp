@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// A sentence that names the likely mistake and its remedy, and shows nothing of the value. Empty: there is none.
 /// A `secret` may have any characters, so only its ends count.
@@ -22,4 +22,4 @@ inline constexpr const char* kPlaceholderAdvice =
 /// If `written` does not exist, but a shell would read it as a directory with a server's data: that directory.
 [[nodiscard]] std::optional<std::filesystem::path> data_directory_meant(std::string_view written);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

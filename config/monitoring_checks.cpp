@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 /// `own`, with the stores that it lacks from `other`. Revocation goes with the trust store.
@@ -148,4 +148,4 @@ void complete_metrics(const std::string& name, ConfigDraft& draft) {
                       "it needs a key store, and a trust store unless metricsProvider.ssl.need.client.auth=false");
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -5,11 +5,11 @@
 
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 void complete_metrics(const std::string& name, ConfigDraft& draft);
 
 /// Call after all lines are read. Checks the keys of the admin endpoint together.
 Result<void> complete_admin(const std::string& name, ConfigDraft& draft);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

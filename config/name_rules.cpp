@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr std::size_t kGroups = 10;  // $0 to $9
@@ -136,4 +136,4 @@ Result<sasl::ShortName> parse_name_rules(std::string_view text) {
     };
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -14,9 +14,9 @@
 
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// An error's text follows the key in a message.
 [[nodiscard]] Result<sasl::ShortName> parse_name_rules(std::string_view text);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

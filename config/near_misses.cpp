@@ -12,7 +12,7 @@
 #include <functional>
 #include <span>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 using NameWords = std::vector<std::string>;
@@ -150,4 +150,4 @@ std::vector<std::string> access_keys_like(const KeyTable& keys, std::string_view
     return found;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

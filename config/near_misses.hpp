@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 enum class Addressee {
     kThisServer,  // a line of zoo.cfg
@@ -24,4 +24,4 @@ enum class Addressee {
 [[nodiscard]] std::vector<std::string> access_keys_like(const KeyTable& keys, std::string_view name,
                                                         Addressee addressee);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -16,7 +16,7 @@
 #include <filesystem>
 #include <system_error>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 // Each returns an empty text if the file is fine.
@@ -71,4 +71,4 @@ std::string wanted_members_warning(const Config& config) {
     return flaw.empty() ? "" : "wanted members: " + flaw;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

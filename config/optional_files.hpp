@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 inline constexpr std::chrono::seconds kOptionalFileWaitMax{1};
 
@@ -19,4 +19,4 @@ inline constexpr std::chrono::seconds kOptionalFileWaitMax{1};
 /// For zabd.wantedMembersFile. Empty: it is valid, or missing.
 [[nodiscard]] std::string wanted_members_warning(const Config& config);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -10,7 +10,7 @@
 
 #include <algorithm>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 /// What the first word says. nullopt: neither yes nor no.
@@ -77,4 +77,4 @@ Result<void> check_no_restriction_is_lost(const ConfigLine& stray, Addressee add
                                stray.place, stray.key_shown(), printable(meant.front())));
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -11,7 +11,7 @@
 #include <span>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// Reads a line as it was meant. In a properties file, a trailing comment is part of the value, and ZooKeeper reads
 /// "true # for all" and "yes" as false. Returns the value to apply in place of the written one. nullopt: the key
@@ -27,4 +27,4 @@ Result<void> check_restricting_value(const ConfigLine& line, bool secret);
 Result<void> check_no_restriction_is_lost(const ConfigLine& stray, Addressee addressee,
                                           std::span<const ConfigLine> lines);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

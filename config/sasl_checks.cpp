@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr std::string_view kRulesKey = "security.auth_to_local";
@@ -120,4 +120,4 @@ Result<void> complete_sasl(const std::string& name, ConfigDraft& draft) {
     return complete;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

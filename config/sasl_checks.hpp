@@ -3,9 +3,9 @@
 
 #include "config/draft.hpp"
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// After the last line: reads the JAAS file, and the keys that make sense only together.
 Result<void> complete_sasl(const std::string& name, ConfigDraft& draft);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

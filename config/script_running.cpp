@@ -25,7 +25,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr int kAnswerDescriptor = 3;
@@ -206,4 +206,4 @@ Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run) {
     return values;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

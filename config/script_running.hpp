@@ -15,7 +15,7 @@
 #include <span>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 struct ScriptRun {
     std::filesystem::path configuration;  // the absolute path of zoo.cfg, for ZOOCFG and ZOOCFGDIR
@@ -28,4 +28,4 @@ struct ScriptRun {
 /// Returns each of the variables; one that is not set is empty.
 [[nodiscard]] Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

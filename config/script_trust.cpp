@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 namespace fs = std::filesystem;
@@ -45,4 +45,4 @@ fs::path first_writable_by_others(const std::vector<fs::path>& paths, uid_t user
     return {};
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -10,11 +10,11 @@
 #include <filesystem>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// The first file or directory on the way to `paths` that another user than root and `user` can change. Empty: there is
 /// none.
 [[nodiscard]] std::filesystem::path first_writable_by_others(const std::vector<std::filesystem::path>& paths,
                                                              uid_t user);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

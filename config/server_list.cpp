@@ -2,7 +2,7 @@
 
 #include "base/host_port.hpp"
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 /// Where all servers share a machine, a wildcard can be dialled as it is.
@@ -21,4 +21,4 @@ EnsembleLines Ensemble::localized(EnsembleLines lines) const {
     return lines;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
 using wire::Endpoint;
 using wire::EnsembleLines;
@@ -32,4 +32,4 @@ struct Ensemble {
     [[nodiscard]] EnsembleLines localized(EnsembleLines lines) const;
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -15,7 +15,7 @@
 #include <cctype>
 #include <sstream>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 constexpr const char* kPrometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
@@ -304,4 +304,4 @@ KeyOutcome check_archive_command(std::string_view value) {
     return names_file ? accepted() : error("has no %p, which stands for the file to archive");
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

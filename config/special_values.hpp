@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-namespace zabd::server {
+namespace zabd::config {
 
 [[nodiscard]] KeyValue as_client_address(std::string& field);
 [[nodiscard]] KeyValue as_io_threads(std::optional<std::size_t>& field);
@@ -41,4 +41,4 @@ namespace zabd::server {
 [[nodiscard]] KeyOutcome check_archive_directory(std::string_view value);
 [[nodiscard]] KeyOutcome check_archive_command(std::string_view value);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 zab::ConfiguredMembers configured_members(const Config& config, const EnsembleLines& recorded) {
@@ -90,4 +90,4 @@ Result<void> check_stored_members(const Config& config, std::string_view stored)
     return {};
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// Whether this server is standalone, or the only voter of its ensemble. `stored`: HardState::members.
 [[nodiscard]] bool votes_alone(const Config& config, std::string_view stored = {});
@@ -28,4 +28,4 @@ Result<void> check_plain_port_stays_closed(const Config& files, const Config& cu
 /// Refuses a start whose files contradict the members in the data directory (zab/configuration_tracker.hpp).
 Result<void> check_stored_members(const Config& config, std::string_view stored);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -14,7 +14,7 @@
 #include <iterator>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 using tls::ClientCertificate;
@@ -218,4 +218,4 @@ Result<void> complete_tls(const std::string& name, ConfigDraft& draft) {
     return prepare_quorum_tls(name, draft);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -4,7 +4,7 @@
 #include "config/draft.hpp"
 #include "config/key_values.hpp"
 
-namespace zabd::server {
+namespace zabd::config {
 
 /// All keys below a prefix such as "ssl." or "ssl.quorum.".
 [[nodiscard]] KeyValue as_tls(tls::Options& field);
@@ -16,4 +16,4 @@ void close_unusable_secure_port(const std::string& name, ConfigDraft& draft);
 /// Call after all lines are read. Checks the dependencies between the TLS keys.
 Result<void> complete_tls(const std::string& name, ConfigDraft& draft);
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -29,10 +29,10 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kTickMax{100};  // the core gets the time at least this often
+constexpr Millis kTickMax{100};  // the core gets the time at least this often
 /// How long a stop waits until the requests in flight are durable and answered.
-constexpr milliseconds kDrainMax{10'000};
-constexpr milliseconds kMemberDrainMax{1'000};  // the same in an ensemble, where the other members continue
+constexpr Millis kDrainMax{10'000};
+constexpr Millis kMemberDrainMax{1'000};  // the same in an ensemble, where the other members continue
 
 }  // namespace
 
@@ -40,7 +40,8 @@ constexpr milliseconds kMemberDrainMax{1'000};  // the same in an ensemble, wher
 /// end a successor (outgoing_), the next runtime, or nobody. Shells does the serving.
 class Runtime::Impl final : public Runtime, private Shells::Owner {
 public:
-    Impl(const Config& config, std::shared_ptr<Repairs> repairs) : config_(config), repairs_(std::move(repairs)) {}
+    Impl(const config::Config& config, std::shared_ptr<Repairs> repairs)
+        : config_(config), repairs_(std::move(repairs)) {}
 
     Result<void> listen(hot_restart::IncomingHandover taken) override;
     [[nodiscard]] std::uint16_t port() override {
@@ -87,7 +88,7 @@ private:
     void finish();
     void prepare_repair();
 
-    Config config_;  // its members and client port follow a reconfig
+    config::Config config_;  // its members and client port follow a reconfig
     std::shared_ptr<Repairs> repairs_;
     asio::io_context io_{1};
     Shells shells_{io_, config_, *repairs_, *this};
@@ -109,7 +110,7 @@ private:
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<Repairs> repairs,
+Result<std::unique_ptr<Runtime>> Runtime::open(const config::Config& config, std::shared_ptr<Repairs> repairs,
                                                std::optional<HotStart> hot) {
     if (!repairs) repairs = std::make_shared<Repairs>();
     const auto attempt = [&](std::optional<HotStart> start) -> Result<std::unique_ptr<Runtime>> {
@@ -151,8 +152,9 @@ Result<void> Runtime::Impl::run() {
     };
     const auto ports = [this] {
         PortNumbers numbers{process_.admin_port};  // another program may have the configured one
-        for (const auto& listener : listeners_of(config_))
-            if (listener.kind != Listener::Kind::kAdmin && listener.why_closed.empty()) numbers.insert(listener.port);
+        for (const auto& listener : config::listeners_of(config_))
+            if (listener.kind != config::Listener::Kind::kAdmin && listener.why_closed.empty())
+                numbers.insert(listener.port);
         return numbers;
     };
     role_listener_ = answer_role_queries(io_, config_, process_.problems, role, ports);
@@ -188,7 +190,7 @@ void Runtime::Impl::on_ready() {
 
 void Runtime::Impl::start_ticking() {
     const auto shortest = std::min(config_.core.zab.tick / 2, config_.core.reaper.interval);
-    tick_timer_.expires_after(std::clamp(shortest, milliseconds{1}, kTickMax));
+    tick_timer_.expires_after(std::clamp(shortest, Millis{1}, kTickMax));
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         shells_.update_time();

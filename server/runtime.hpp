@@ -40,7 +40,7 @@ public:
     /// runtimes that follow each other in a process. After ErrorKind::kNoSpace it may be called again. With `hot`,
     /// clients are waiting, so the rollback check against the archive is skipped. A preload that does not fit the data
     /// is dropped.
-    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<Repairs> repairs = {},
+    static Result<std::unique_ptr<Runtime>> open(const config::Config& config, std::shared_ptr<Repairs> repairs = {},
                                                  std::optional<HotStart> hot = {});
     virtual ~Runtime() = default;
 
@@ -60,15 +60,15 @@ public:
     /// What the runtime needs of the process around it. The checks and reread run on other threads.
     struct ProcessContext {
         ServiceManager service_manager{};
-        std::uint16_t admin_port = 0;         // of the HTTP endpoint; 0: there is none
-        std::vector<PortProblem> problems{};  // with which this process has started
+        std::uint16_t admin_port = 0;                 // of the HTTP endpoint; 0: there is none
+        std::vector<config::PortProblem> problems{};  // with which this process has started
         /// Called when this runtime owns the ports. After a hot restart, it also serves by then.
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.
         std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
         /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
-        std::function<Result<void>(const Config&)> check_restart{};
-        Reread reread{};  // required with check_restart
+        std::function<Result<void>(const config::Config&)> check_restart{};
+        config::Reread reread{};  // required with check_restart
         /// Called on SIGUSR2. Spawns the new process of a hot restart, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] {
             return failure(ErrorKind::kUnsupported, "this server cannot start a new process");

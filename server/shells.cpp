@@ -57,8 +57,8 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     };
     const auto on_state = [&](core::Recovered recovered) {
         loaded = steady_clock::now();
-        auto options = core_options(config_, wall_now());
-        share_memory(memory_.budget(), options);
+        auto options = config::core_options(config_, wall_now());
+        config::share_memory(memory_.budget(), options);
         options.zab.repaired_at = repairs_.last_at();
         std::random_device device;
         options.zab.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
@@ -75,8 +75,8 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
         return opened;
     }
     replay(group);
-    recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
-                 .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
+    recovery_ = {.checkpoint = std::chrono::duration_cast<Millis>(loaded - began),
+                 .log = std::chrono::duration_cast<Millis>(steady_clock::now() - loaded),
                  .records = records};
     if (awaits_archive) lookout_->await(ArchiveLookout::Until::kRead, zab::kArchiveWait);
     for (auto& read : lookout_->take()) core_.restore(std::move(read));
@@ -116,12 +116,12 @@ void Shells::replay(std::vector<core::LogRecovered>& records) {
 
 void Shells::open_peers() {
     auto links = security_.for_peers();
-    links.incoming_max = descriptor_budget(config_, descriptor_limit()).unidentified_peers;
+    links.incoming_max = config::descriptor_budget(config_, descriptor_limit()).unidentified_peers;
     links.observer_port = config_.observer_master_port;
     links.standalone = !config_.ensemble;
     links.reconfigurable = config_.ensemble && config_.core.zab.reconfig_enabled;
-    if (links.reconfigurable) follow_members(config_, core_->inspect().members().committed());
-    links.election_former = former_election_port(config_);
+    if (links.reconfigurable) config::follow_members(config_, core_->inspect().members().committed());
+    links.election_former = config::former_election_port(config_);
     if (config_.ensemble) security_.update_member_hosts();
     peers_.emplace(io_, *config_.peer_lines(), links, security_.ticket_keys(), *this, storage_, warnings_,
                    [this](wire::MemberMessage message) {
@@ -130,9 +130,9 @@ void Shells::open_peers() {
 }
 
 void Shells::open_clients() {
-    auto options = net_options(config_);
+    auto options = config::net_options(config_);
     options.io_threads = io_threads(config_, cpu_limit());
-    const auto descriptors = descriptor_budget(config_, descriptor_limit(), options.io_threads);
+    const auto descriptors = config::descriptor_budget(config_, descriptor_limit(), options.io_threads);
     if (descriptors.overcommitted)
         log_warning(
             "the limit of {} open files is too low for this configuration: connections can take the descriptors of the "
@@ -159,7 +159,7 @@ void Shells::update_time() {
     finish_batch();
     for (auto& read : lookout_->take()) submit(std::move(read));
     submit(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
-    if (peers_) submit(core::PlaintextPort{exposes_plain_port(config_)});
+    if (peers_) submit(core::PlaintextPort{config::exposes_plain_port(config_)});
     finish_batch();
 }
 
@@ -185,7 +185,7 @@ void Shells::report_quorum() {
 
 /// A member's host name may resolve to its machine only some time after the start, as is usual in containers.
 void Shells::warn_of_address_problems() {
-    for (const auto& warning : loopback_name_warnings(config_))
+    for (const auto& warning : config::loopback_name_warnings(config_))
         if (name_warnings_.insert(warning).second) log_warning("{}", warning);
     for (const auto& obstacle : {clients_.server().listen_error(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
@@ -329,7 +329,7 @@ ServerStats Shells::stats() const {
     stats.longest_turn_cpu_us = core_.turns().longest_us();
     stats.descriptors_max = descriptor_limit();
     stats.server_log_lines_dropped = log_lines_dropped();
-    stats.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
+    stats.time_in_role = std::chrono::duration_cast<Millis>(steady_clock::now() - role_since_);
     clients_.add_stats(stats);
     maintenance_->add_stats(stats);
     storage_.add_stats(stats);

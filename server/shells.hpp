@@ -56,7 +56,7 @@ public:
     };
 
     /// The references must outlive the object. A reconfig changes the members and the client port in `config`.
-    Shells(boost::asio::io_context& io, Config& config, Repairs& repairs, Owner& owner)
+    Shells(boost::asio::io_context& io, config::Config& config, Repairs& repairs, Owner& owner)
         : io_(io), config_(config), repairs_(repairs), owner_(owner) {}
 
     // The start.
@@ -67,7 +67,7 @@ public:
     Result<void> listen(bool inherits_plain);
 
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
-    void describe_process(std::uint16_t admin_port, HealthShell::RestartCheck check_restart, Reread reread) {
+    void describe_process(std::uint16_t admin_port, HealthShell::RestartCheck check_restart, config::Reread reread) {
         words_.set_admin_port(admin_port);
         health_.set_restart_check(std::move(check_restart), std::move(reread));
     }
@@ -178,7 +178,7 @@ private:
     [[nodiscard]] ServerStats stats() const;
 
     boost::asio::io_context& io_;
-    Config& config_;
+    config::Config& config_;
     Repairs& repairs_;
     Owner& owner_;
     CoreDriver core_;

@@ -172,9 +172,9 @@ void set_lag(json& row, ServerId id, const ops::Survey& survey) {
 }
 
 /// What its line says of each server.
-json configured_rows(const server::Config& config, const std::optional<server::Ensemble>& ensemble) {
+json configured_rows(const config::Config& config, const std::optional<config::Ensemble>& ensemble) {
     auto rows = json::array();
-    const auto own = main_client_listener(config).value_or(server::Listener{});
+    const auto own = main_client_listener(config).value_or(config::Listener{});
     if (!ensemble) {
         wire::EnsembleServer server;
         server.host = own.address;
@@ -224,7 +224,7 @@ ops::Survey survey_of(const ops::ProbeResults& reports) {
     return ops::Survey(std::move(asked));
 }
 
-ops::EnsembleHealth health_of(const std::optional<server::Ensemble>& ensemble, const ops::Survey& survey) {
+ops::EnsembleHealth health_of(const std::optional<config::Ensemble>& ensemble, const ops::Survey& survey) {
     auto health = survey.verdict(ensemble ? std::optional(ensemble->membership) : std::nullopt);
     if (health.text.empty()) health.text = ops::kStandaloneText;
     return health;
@@ -253,7 +253,7 @@ json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes) 
 
 // --- response --------------------------------------------------------------------------------------------------------
 
-json quorum_of(const std::optional<server::Ensemble>& ensemble, const core::Status& status) {
+json quorum_of(const std::optional<config::Ensemble>& ensemble, const core::Status& status) {
     if (!ensemble) return {{"voters", 1}, {"needed", 1}, {"in_touch", 1}, {"has", true}};
     const auto voters = ensemble->membership.voters().size();
     return {{"voters", voters},

@@ -72,7 +72,7 @@ std::string_view event_name(core::NodeEvent::Type type) {
     return type == kCreated ? "created" : type == kDeleted ? "deleted" : type == kChildren ? "children" : "changed";
 }
 
-bool is_valid_token(const server::AdminConfig& admin, std::string_view token) {
+bool is_valid_token(const config::AdminConfig& admin, std::string_view token) {
     return admin.operators.has_token(token) || admin.readers.has_token(token) || admin.applications.has_token(token);
 }
 

@@ -19,7 +19,7 @@ using nlohmann::ordered_json;  // keeps the order of the file
 constexpr RolesNeeded kReadsDescription = RolesNeeded::application_or(AccessRole::kMonitor);
 constexpr std::string_view kCommands = "/commands";  // the default of admin.commandURL, as in the file
 
-ordered_json document(const Router& router, const server::Config& config) {
+ordered_json document(const Router& router, const config::Config& config) {
     auto described = ordered_json::parse(openapi_json());
     described["info"]["version"] = server::zabd_version();
     auto paths = ordered_json::object();

@@ -94,7 +94,7 @@ asio::awaitable<http::Response> settings_reply(Services& services) {
     const auto& config = services.config;
     auto settings = json::array();
     for (const auto& setting :
-         server::settings_in_force(config, members, server::memory_budget(config, {memory_bytes, ""}))) {
+         config::settings_in_force(config, members, config::memory_budget(config, {memory_bytes, ""}))) {
         settings.push_back({{"key", setting.key}, {"value", setting.value}, {"source", setting.source}});
     }
     json body;
@@ -121,7 +121,7 @@ http::Response set_level(const Call& call) {
     return json_reply(level_json());
 }
 
-json caller_json(const Caller& caller, const server::AdminConfig& admin) {
+json caller_json(const Caller& caller, const config::AdminConfig& admin) {
     return {{"role", name_of(caller.role)},
             {"user", caller.user},
             {"can_write", kWritesNodes.admits(caller.role)},

@@ -126,7 +126,7 @@ void create_privately(const std::filesystem::path& file) {
 }
 
 /// The log files, newest first. A file that is rotated meanwhile may be found twice, so inodes are compared.
-std::vector<File> open_files(const server::AuditConfig& config) {
+std::vector<File> open_files(const config::AuditConfig& config) {
     std::vector<File> files;
     for (std::size_t index = 0; index <= config.files_max; ++index) {
         File file(rotated_name(config.file, index));
@@ -159,7 +159,7 @@ bool is_user(std::string_view users, std::string_view wanted) {
 
 class Search {
 public:
-    Search(const server::AuditConfig& config, const AuditQuery& query) : query_(query), files_(open_files(config)) {
+    Search(const config::AuditConfig& config, const AuditQuery& query) : query_(query), files_(open_files(config)) {
         if (query.since_ms > 0) since_ = audit_time(WallTime{query.since_ms});
     }
 
@@ -244,7 +244,7 @@ private:
 
 class AuditLog::Writer {
 public:
-    explicit Writer(const server::AuditConfig& config);
+    explicit Writer(const config::AuditConfig& config);
     ~Writer();
 
     void push(std::span<const core::Audited> records);
@@ -271,7 +271,7 @@ private:
     /// Throws spdlog_ex, and then keeps the file that was open.
     void open();
 
-    const server::AuditConfig config_;
+    const config::AuditConfig config_;
     std::unique_ptr<Sink> sink_;  // used only by the thread, as are the next members. nullptr: it must be opened
     std::string lines_;           // for the next write
     bool failing_ = false;
@@ -296,7 +296,7 @@ void AuditLog::Writer::open() {
     lines_ = ends_in_partial_line(config_.file) ? "\n" : "";
 }
 
-AuditLog::Writer::Writer(const server::AuditConfig& config) : config_(config) {
+AuditLog::Writer::Writer(const config::AuditConfig& config) : config_(config) {
     thread_ = std::thread([this] { run(); });
 }
 
@@ -428,10 +428,10 @@ void AuditLog::Writer::on_write_failure(const std::string& why, std::uint64_t lo
 
 // --- any thread ------------------------------------------------------------------------------------------------------
 
-AuditLog::AuditLog(server::AuditConfig config) : config_(std::move(config)) {}
+AuditLog::AuditLog(config::AuditConfig config) : config_(std::move(config)) {}
 AuditLog::~AuditLog() = default;
 
-Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
+Result<std::unique_ptr<AuditLog>> AuditLog::open(const config::Config& config) {
     auto audit = config.audit;
     if (audit.file.empty()) audit.file = config.data_dir / "audit.log";
     std::unique_ptr<AuditLog> log(new AuditLog(std::move(audit)));

@@ -74,7 +74,7 @@ public:
 
     /// Opens the file if auditing is enabled; otherwise write() does nothing. ErrorKind::kIo: the file cannot be
     /// opened.
-    static Result<std::unique_ptr<AuditLog>> open(const server::Config& config);
+    static Result<std::unique_ptr<AuditLog>> open(const config::Config& config);
     /// Writes all queued records.
     ~AuditLog();
     AuditLog(const AuditLog&) = delete;
@@ -96,9 +96,9 @@ public:
 
 private:
     class Writer;
-    explicit AuditLog(server::AuditConfig config);
+    explicit AuditLog(config::AuditConfig config);
 
-    server::AuditConfig config_;
+    config::AuditConfig config_;
     std::unique_ptr<Writer> writer_;
 };
 

@@ -27,12 +27,12 @@ constexpr std::chrono::seconds kCacheTime{1};  // expensive answers are cached t
 constexpr std::uint64_t kTraceMask = 306;      // ZooKeeper's default
 
 /// For commands that need only the configuration.
-template <CommandResult (*kAnswer)(const server::Config&)>
+template <CommandResult (*kAnswer)(const config::Config&)>
 CommandAnswer immediate(Services& services) {
     co_return kAnswer(services.config);
 }
 
-CommandResult configuration(const server::Config& config) {
+CommandResult configuration(const config::Config& config) {
     CommandResult result;
     auto& fields = result.fields;
     fields["client_port"] = config.client_port;
@@ -48,7 +48,7 @@ CommandResult configuration(const server::Config& config) {
 }
 
 /// The lines of zoo.cfg that have an effect, without secrets.
-CommandResult initial_configuration(const server::Config& config) {
+CommandResult initial_configuration(const config::Config& config) {
     std::string lines;
     for (const auto& setting : config.settings) {
         if (setting.source == "default" || setting.source == "derived" || setting.source == "command line") continue;
@@ -66,7 +66,7 @@ void add_system(CommandJson& fields, const server::Environment& environment) {
     fields["user.dir"] = environment.user_dir;
 }
 
-CommandResult environment_of(const server::Config&) {
+CommandResult environment_of(const config::Config&) {
     const auto environment = server::environment();
     CommandResult result;
     auto& fields = result.fields;
@@ -82,21 +82,21 @@ CommandResult environment_of(const server::Config&) {
     return result;
 }
 
-CommandResult system_properties(const server::Config&) {
+CommandResult system_properties(const config::Config&) {
     CommandResult result;
     result.fields = {{"file.separator", "/"}, {"line.separator", "\n"}, {"path.separator", ":"}};
     add_system(result.fields, server::environment());
     return result;
 }
 
-CommandResult ruok(const server::Config&) { return {}; }
-CommandResult trace_mask(const server::Config&) { return {.fields = {{"tracemask", kTraceMask}}}; }
+CommandResult ruok(const config::Config&) { return {}; }
+CommandResult trace_mask(const config::Config&) { return {.fields = {{"tracemask", kTraceMask}}}; }
 /// ZooKeeper's answer if the mask is missing. For a request with a mask see run().
-CommandResult set_trace_mask(const server::Config&) {
+CommandResult set_trace_mask(const config::Config&) {
     return command_error("setTraceMask requires long traceMask argument");
 }
 /// There are no statistics of observer connections.
-CommandResult observer_reset(const server::Config&) { return {}; }
+CommandResult observer_reset(const config::Config&) { return {}; }
 
 struct Command {
     const char* name;
@@ -170,7 +170,7 @@ std::string escaped(std::string_view text) {
     return html;
 }
 
-http::Response list(const server::Config& config) {
+http::Response list(const config::Config& config) {
     std::string html = "<!DOCTYPE html>\n<html lang=\"en\"><head><title>Commands</title></head><body>\n";
     for (const auto& command : commands()) {
         const auto address = escaped(fmt::format("{}/{}", config.admin.command_url, command.name));

@@ -22,7 +22,7 @@ bool answering(const core::Status& status) { return status.serving || status.sta
 CommandResult not_serving() { return command_error("This ZooKeeper instance is not currently serving requests"); }
 
 /// The address for clients of a server; "" if the configuration does not have it.
-std::string client_address(const server::Config& config, ServerId id) {
+std::string client_address(const config::Config& config, ServerId id) {
     if (config.ensemble && id == config.ensemble->self)
         return host_and_port(config.client_address.empty() ? "0.0.0.0" : config.client_address, config.client_port);
     const auto& client = config.ensemble->servers.at(id).client;

@@ -52,7 +52,7 @@ private:
 };
 
 struct SnapshotCommands {
-    explicit SnapshotCommands(const server::Config& config)
+    explicit SnapshotCommands(const config::Config& config)
         : snapshot("snapshot", config.backup.snapshot_enabled, config.backup.command_interval),
           restore("restore", config.backup.restore_enabled, config.backup.command_interval) {
         if (const auto age = server::time_since_restore(config))

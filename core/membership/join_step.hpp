@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-namespace zabd::server {
+namespace zabd::core {
 
 struct JoinFacts {
     enum class Ensemble : std::uint8_t { kSilent, kListsUs, kOmitsUs, kHasOurIdElsewhere };
@@ -41,4 +41,4 @@ enum class JoinStep : std::uint8_t {
                                                                               : JoinStep::kRefuseWithoutData;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core

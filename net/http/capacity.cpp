@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 Permit Capacity::try_acquire(Use use) {
     auto& count = in_use_[std::to_underlying(use)];
@@ -27,4 +27,4 @@ bool Capacity::fit_loan(bool grows) {
     return true;
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

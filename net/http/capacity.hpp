@@ -17,7 +17,7 @@
 #include <memory>
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 /// Released with its last copy. Null: it was refused.
 using Permit = std::shared_ptr<const void>;
@@ -58,4 +58,4 @@ private:
     std::array<std::atomic<std::size_t>, std::to_underlying(Use::kSession) + 1> in_use_{};
 };
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -14,7 +14,7 @@
 #include <exception>
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -347,4 +347,4 @@ void Connection::report_failure(std::string_view why) const {
     if (shared_->options.on_failure) shared_->options.on_failure(why);
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 class Connection;
 
@@ -107,4 +107,4 @@ private:
     bool watches_ = false;  // for a hang-up
 };
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -39,7 +39,7 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 /// A larger body counts as a file upload, which has only an idle timeout and no deadline.
 inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
@@ -168,4 +168,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

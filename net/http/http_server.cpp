@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -143,4 +143,4 @@ net::HandedPort Server::stop() {
     return parked;
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 NoMemory::NoMemory(bool is_transient)
     : std::runtime_error(is_transient ? "other requests have used up the memory budget for HTTP: try again later"
@@ -50,4 +50,4 @@ boost::asio::awaitable<void> Reservation::reserve(std::size_t bytes) {
     reserve_now(bytes);
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -17,7 +17,7 @@
 #include <memory>
 #include <stdexcept>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 struct NoMemory : std::runtime_error {
     explicit NoMemory(bool is_transient);
@@ -77,4 +77,4 @@ private:
     std::size_t used_ = 0;  // part of reserved_
 };
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

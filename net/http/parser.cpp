@@ -14,7 +14,7 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 namespace {
 
 namespace beast = boost::beast;
@@ -218,4 +218,4 @@ Request Parser::take_request() {
     return std::move(request_);
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

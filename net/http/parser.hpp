@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 class Parser {
 public:
@@ -89,4 +89,4 @@ private:
 /// query.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank = false);
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

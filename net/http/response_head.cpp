@@ -7,7 +7,7 @@
 #include <ctime>
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 namespace {
 
 bool is_header_value(std::string_view value) {
@@ -60,4 +60,4 @@ std::string response_head(const Response& response, Framing framing) {
     return head;
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 struct Framing {
     bool is_http_1_1 = true;  // else a stream ends with its connection
@@ -16,4 +16,4 @@ struct Framing {
 /// False if a header name or value contains characters that could end its line and add another header.
 [[nodiscard]] bool valid_http_headers(const Response& response);
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 namespace asio = boost::asio;
 
@@ -114,4 +114,4 @@ Descriptor Transport::release() {
     return released;
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

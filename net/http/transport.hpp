@@ -17,7 +17,7 @@
 #include <string_view>
 #include <utility>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 inline constexpr auto kAsValue = boost::asio::as_tuple(boost::asio::use_awaitable);
 inline constexpr std::chrono::milliseconds kNoTimeout{0};
@@ -67,4 +67,4 @@ private:
     Clock::time_point timer_due_ = Clock::time_point::max();
 };
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

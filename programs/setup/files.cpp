@@ -28,7 +28,7 @@ bool grant(const Descriptor& entry, const Access& access) {
 
 Result<bool> is_present(const Path& path) { return storage::real_file_system().exists(path); }
 
-Result<std::string> read_required(const Path& file) { return server::config_file_text(file); }
+Result<std::string> read_required(const Path& file) { return config::config_file_text(file); }
 
 Result<std::string> read_optional(const Path& file) {
     const bool present = ZABD_TRY(is_present(file));

@@ -24,8 +24,8 @@
 namespace zabd::setup {
 namespace {
 
-using server::JoinFacts;
-using server::JoinStep;
+using core::JoinFacts;
+using core::JoinStep;
 
 constexpr std::chrono::seconds kSyncWait{60};
 constexpr auto kRunDirectory = "/run/zabd-join";
@@ -48,7 +48,7 @@ Result<void> check_own_host(const Bundle& bundle, const PropertiesText& settings
     return {};
 }
 
-Result<bool> is_archive_empty(const server::BackupConfig& config) {
+Result<bool> is_archive_empty(const config::BackupConfig& config) {
     for (const auto& place : {config.archive_directory.string(), config.archive_store}) {
         if (place.empty()) continue;
         auto names = ZABD_TRY(backup::open_store(place, {.environment_file = config.archive_environment_file})->list());
@@ -85,7 +85,7 @@ Error refusal_without_data(const Result<bool>& archive_is_empty, const Error& si
 /// The steps after the files are in place.
 class Joining {
 public:
-    Joining(const Bundle& bundle, Installation& installation, server::Config config, std::ostream& out)
+    Joining(const Bundle& bundle, Installation& installation, config::Config config, std::ostream& out)
         : bundle_(bundle), installation_(installation), config_(std::move(config)), out_(out) {}
 
     Result<void> run() {
@@ -230,7 +230,7 @@ private:
 
     const Bundle& bundle_;
     Installation& installation_;
-    server::Config config_;
+    config::Config config_;
     std::ostream& out_;
     std::string advice_;
 };
@@ -250,7 +250,7 @@ Result<void> join(const Path& bundle_directory, std::ostream& out) {
     ZABD_TRY(check_own_host(bundle, installation.settings()));
     const bool changed = ZABD_TRY(installation.install());
     if (changed) ZABD_TRY(write_file(kOutdatedMark, service_process()));
-    auto config = ZABD_TRY(server::read_config(Path(kConfigDirectory) / kSettingsFile));
+    auto config = ZABD_TRY(config::read_config(Path(kConfigDirectory) / kSettingsFile));
     auto joined = Joining(bundle, installation, std::move(config), out).run();
     if (const auto process = service_process(); !process.empty() && read_optional(kOutdatedMark) == process)
         out << "The server still runs with its former settings or program. On one member at a time, run: zabctl status "

@@ -17,17 +17,17 @@
 #include <iostream>
 #include <utility>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
 constexpr const char* kPlaceHelp = "A directory or a bucket, one backup file, or - for standard input";
 
-Result<server::Config> config_if_given(const std::string& file, server::Scripts scripts) {
-    return file.empty() ? server::Config() : server::read_config(file, {}, scripts);
+Result<config::Config> config_if_given(const std::string& file, config::Scripts scripts) {
+    return file.empty() ? config::Config() : config::read_config(file, {}, scripts);
 }
 
 /// Such as "1,2,3". Empty for a standalone server.
-std::string voter_ids(const server::Config& config) {
+std::string voter_ids(const config::Config& config) {
     std::string ids;
     if (config.ensemble)
         for (const auto id : config.ensemble->membership.voters())
@@ -46,16 +46,16 @@ void add_drill_flag(CLI::App& app, Purpose& purpose, const std::string& more_hel
         "Begin a drill or a clone, which never stops the original or writes into its archive" + more_help);
 }
 
-void add_scripts_flag(CLI::App& app, server::Scripts& scripts) {
+void add_scripts_flag(CLI::App& app, config::Scripts& scripts) {
     app.add_flag_callback(
-        "--run-scripts", [&scripts] { scripts = server::Scripts::kRun; },
+        "--run-scripts", [&scripts] { scripts = config::Scripts::kRun; },
         "Let bash run the scripts beside zoo.cfg even if another user can change them");
 }
 
 struct VerifyCommand {
     backup::VerifyOptions options;
     std::string place, config_file;
-    server::Scripts scripts = server::Scripts::kIfTrusted;
+    config::Scripts scripts = config::Scripts::kIfTrusted;
 
     void declare(CLI::App& app) {
         app.add_option("backup", place, kPlaceHelp);
@@ -96,7 +96,7 @@ struct RestoreCommand {
     std::string from, config_file, voters;
     std::vector<std::string> to, log_to;
     std::optional<std::string> target_text;
-    server::Scripts scripts = server::Scripts::kIfTrusted;
+    config::Scripts scripts = config::Scripts::kIfTrusted;
 
     void declare(CLI::App& app) {
         auto* config =
@@ -156,7 +156,7 @@ struct RestoreCommand {
     }
 
     /// A restored state has no stored members yet, so nothing else keeps two lists of voters from electing two leaders.
-    [[nodiscard]] Result<void> check_voters(const server::Config& config) const {
+    [[nodiscard]] Result<void> check_voters(const config::Config& config) const {
         const auto own = voter_ids(config);
         if (voters.empty() || voters == own) return {};
         return failure(ErrorKind::kBadConfig,
@@ -166,7 +166,7 @@ struct RestoreCommand {
                                    config_file, own.empty() ? "no ensemble" : "the voters " + own, printable(voters)));
     }
 
-    [[nodiscard]] std::string command(const server::Config& config) const {
+    [[nodiscard]] std::string command(const config::Config& config) const {
         std::string text = "zabd restore";
         if (!config_file.empty()) text += " --config " + shell_word(config_file);
         if (config.ensemble && to.empty()) text += " --voters=" + voter_ids(config);
@@ -180,7 +180,7 @@ struct RestoreCommand {
 struct RecoverCommand {
     std::vector<std::string> members, to;
     bool confirmed = false;
-    server::Scripts scripts = server::Scripts::kIfTrusted;
+    config::Scripts scripts = config::Scripts::kIfTrusted;
     Purpose purpose = Purpose::kSuccessor;
 
     void declare(CLI::App& app) {
@@ -228,4 +228,4 @@ void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
         chosen);
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -10,11 +10,11 @@ namespace CLI {
 class App;
 }
 
-namespace zabd::program {
+namespace zabd::programs {
 
 /// If the command line names one of them, parsing sets `chosen`. That function prints, and returns the exit code.
 void declare_backup_commands(CLI::App& app, std::function<int()>& chosen);
 
 void add_history_option(CLI::App& app, const char* name, std::optional<HistoryId>& id, const char* help);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

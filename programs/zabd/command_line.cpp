@@ -19,7 +19,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
 constexpr auto kAbout =
@@ -37,7 +37,7 @@ constexpr auto kExitCodes =
 /// The command line. Its values win over those of the file.
 struct Arguments {
     std::string file;
-    server::Overrides overrides;
+    config::Overrides overrides;
     std::string log_level = "info";
     bool check = false;
     bool status = false;
@@ -115,14 +115,14 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
 
 /// The configuration without a file. Listens on loopback only, and answers the four-letter words that people and
 /// clients try first (kazoo reads the server's version from envi).
-server::Config embedded_config(const server::Overrides& overrides) {
-    server::Config config;
+config::Config embedded_config(const config::Overrides& overrides) {
+    config::Config config;
     config.client_port = overrides.client_port.value_or(config.client_port);
     config.client_address = overrides.client_address.value_or(config.client_address);
     config.data_dir = config.log_dir = overrides.data_dir.value_or(config.data_dir);
     config.words = {"ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"};
     config.admin.anonymous_readers = {"127.0.0.0/8"};
-    config.settings = server::settings_of(config, {}, overrides);
+    config.settings = config::settings_of(config, {}, overrides);
     return config;
 }
 
@@ -133,12 +133,12 @@ bool is_piped(const std::filesystem::path& file) {
 }
 
 /// --status needs only dataDir. So it goes on if another file that zoo.cfg names hangs, such as a token's.
-server::ConfigReading config_for_status(const Arguments& arguments, const server::GetEnvironment& environment,
-                                        server::Scripts scripts) {
+config::ConfigReading config_for_status(const Arguments& arguments, const config::GetEnvironment& environment,
+                                        config::Scripts scripts) {
     constexpr std::chrono::seconds kReadingMax{2};
-    const BackgroundCall<server::ConfigReading> reading(
+    const BackgroundCall<config::ConfigReading> reading(
         [file = arguments.file, overrides = arguments.overrides, environment, scripts] {
-            return server::read_with_flags(file, overrides, environment, scripts);
+            return config::read_with_flags(file, overrides, environment, scripts);
         });
     if (reading.done_within(kReadingMax) || is_piped(arguments.file)) return reading.result();
     auto overrides = arguments.overrides;
@@ -147,7 +147,7 @@ server::ConfigReading config_for_status(const Arguments& arguments, const server
     return {embedded_config(overrides), {}};
 }
 
-server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironment& environment) {
+config::ConfigReading config_of(Arguments& arguments, const config::GetEnvironment& environment) {
     if (auto& address = arguments.overrides.client_address) {
         auto host = parse_host(*address);
         if (!host)
@@ -156,7 +156,7 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
                     {}};
         address = std::move(*host);
     }
-    const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kIfTrusted;
+    const auto scripts = arguments.run_scripts ? config::Scripts::kRun : config::Scripts::kIfTrusted;
     const bool serves = !arguments.check && !arguments.status;
     const auto watch = serves ? server::HangWatch() : server::HangWatch::of_command();
     if ((arguments.take_over || !serves) && !arguments.file.empty())
@@ -165,15 +165,15 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
             return {std::unexpected(std::move(become.error())), {}};
     const auto read_file = [&] {
         return arguments.status ? config_for_status(arguments, environment, scripts)
-                                : server::read_with_flags(arguments.file, arguments.overrides, environment, scripts);
+                                : config::read_with_flags(arguments.file, arguments.overrides, environment, scripts);
     };
     auto reading =
-        arguments.file.empty() ? server::ConfigReading{embedded_config(arguments.overrides), {}} : read_file();
+        arguments.file.empty() ? config::ConfigReading{embedded_config(arguments.overrides), {}} : read_file();
     if (reading.config) reading.config->log_level = arguments.log_level;
     return reading;
 }
 
-std::string shown_address(const server::Config& config) {
+std::string shown_address(const config::Config& config) {
     const bool any =
         config.client_address.empty() || config.client_address == "0.0.0.0" || config.client_address == "::";
     return any ? "127.0.0.1" : config.client_address;
@@ -182,7 +182,7 @@ std::string shown_address(const server::Config& config) {
 }  // namespace
 
 Result<Command> parse_command_line(int argument_count, const char* const* arguments,
-                                   const server::GetEnvironment& environment,
+                                   const config::GetEnvironment& environment,
                                    std::vector<std::string>* warnings_before_error) {
     Arguments parsed;
     CLI::App app{kAbout, "zabd"};
@@ -221,7 +221,7 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     return std::unexpected(std::move(config.error()));
 }
 
-std::string greeting(const server::Config& config, std::uint16_t port, const AdminAccess& admin) {
+std::string greeting(const config::Config& config, std::uint16_t port, const AdminAccess& admin) {
     const auto listener = main_client_listener(config);
     const auto where = !listener || port == 0
                            ? "no client port"
@@ -249,7 +249,7 @@ std::string greeting(const server::Config& config, std::uint16_t port, const Adm
     return text;
 }
 
-std::vector<std::string> loopback_notes(const server::Config& config, std::uint16_t admin_port,
+std::vector<std::string> loopback_notes(const config::Config& config, std::uint16_t admin_port,
                                         std::uint16_t metrics_port) {
     std::vector<std::string> notes;
     if (config.file.empty()) return notes;
@@ -263,4 +263,4 @@ std::vector<std::string> loopback_notes(const server::Config& config, std::uint1
     return notes;
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

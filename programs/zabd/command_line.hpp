@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 // The same codes as ZooKeeper's. A broken invariant or a disk error while running ends the process with SIGABRT.
 inline constexpr int kExitNormal = 0;
@@ -24,7 +24,7 @@ inline constexpr int kExitBadConfig = 2;
 inline constexpr int kExitNoData = 3;  // the data directory cannot be used: no access, corrupt, or in use
 
 struct Command {
-    server::Config config;
+    config::Config config;
     std::string answer;      // --help, --version: print this text and exit
     bool check = false;      // --check: report whether a start would succeed, and exit
     bool status = false;     // --status: print the running server's role, and exit
@@ -32,7 +32,7 @@ struct Command {
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, server::ImportOptions, TreeImportOptions, server::ExportOptions> conversion{};
     std::function<int()> subcommand{};  // of backup_commands.hpp or setup_commands.hpp: call it and exit
-    server::Reread reread{};
+    config::Reread reread{};
 };
 
 /// Parses the arguments, and the configuration file if they name one. Fails with ErrorKind::kBadConfig; then
@@ -40,7 +40,7 @@ struct Command {
 /// may hold flags for ZooKeeper's JVM.
 Result<Command> parse_command_line(
     int argument_count, const char* const* arguments,
-    const server::GetEnvironment& environment = [](const char*) { return nullptr; },
+    const config::GetEnvironment& environment = [](const char*) { return nullptr; },
     std::vector<std::string>* warnings_before_error = nullptr);
 
 /// Each may be empty.
@@ -50,11 +50,11 @@ struct AdminAccess {
 };
 
 /// Printed after the start: addresses, data directory and, without a configuration file, commands to try.
-[[nodiscard]] std::string greeting(const server::Config& config, std::uint16_t port, const AdminAccess& admin = {});
+[[nodiscard]] std::string greeting(const config::Config& config, std::uint16_t port, const AdminAccess& admin = {});
 
 /// Log lines that name the HTTP endpoints which listen on loopback only. None without a configuration file. Port 0: the
 /// endpoint is closed.
-[[nodiscard]] std::vector<std::string> loopback_notes(const server::Config& config, std::uint16_t admin_port,
+[[nodiscard]] std::vector<std::string> loopback_notes(const config::Config& config, std::uint16_t admin_port,
                                                       std::uint16_t metrics_port);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

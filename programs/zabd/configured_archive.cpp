@@ -11,9 +11,9 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::program {
+namespace zabd::programs {
 
-Result<Stores> stores_of(const server::BackupConfig& config, const std::string& place) {
+Result<Stores> stores_of(const config::BackupConfig& config, const std::string& place) {
     Stores stores;
     const std::vector configured{config.archive_directory.string(), config.archive_store};
     for (const auto& one : place.empty() ? configured : std::vector{place})
@@ -54,4 +54,4 @@ Result<backup::ReplacedData> data_to_replace(const storage::Layout& layout) {
                                 stored->hard_state->accepted_epoch};
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -7,12 +7,12 @@
 #include <memory>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 using Stores = std::vector<std::unique_ptr<backup::Store>>;
 
 /// `place` with the configuration's credentials. If it is empty: the configured directory and bucket, at least one.
-Result<Stores> stores_of(const server::BackupConfig& config, const std::string& place);
+Result<Stores> stores_of(const config::BackupConfig& config, const std::string& place);
 
 /// The one that has the highest zxid. Prints what each has, if there is a choice. A bucket that fails is an error,
 /// because it may have more.
@@ -21,4 +21,4 @@ Result<std::unique_ptr<backup::Store>> furthest_of(Stores stores);
 /// ErrorKind::kInUse if the server runs.
 Result<backup::ReplacedData> data_to_replace(const storage::Layout& layout);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

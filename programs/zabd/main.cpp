@@ -26,7 +26,7 @@
 namespace {
 
 using namespace zabd;
-using namespace zabd::program;
+using namespace zabd::programs;
 
 /// How long the end of the process waits until somebody reads the last lines of the log.
 constexpr std::chrono::seconds kLogEndMax{3};
@@ -63,17 +63,17 @@ void warn(const std::vector<std::string>& warnings) {
     for (const auto& warning : warnings) server::log_warning("{}", warning);
 }
 
-int print_check(const server::Config& config) {
+int print_check(const config::Config& config) {
     const auto watch = server::HangWatch::of_command();
     warn(config.warnings);
-    warn(server::archive_warnings(config));
+    warn(config::archive_warnings(config));
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto running = server::ask_ports(config.data_dir);
     if (!running.empty()) server::log_info("a server runs in this data directory, so this checks its restart");
     const auto check = check_start(config, false, running);
     for (const auto& obstacle : check.obstacles) server::log_warning("a start now would report: {}", obstacle);
     warn(check.problems);
-    if (const auto warning = server::wanted_members_warning(config); !warning.empty()) warn({warning});
+    if (const auto warning = config::wanted_members_warning(config); !warning.empty()) warn({warning});
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (check.isolated)
@@ -87,7 +87,7 @@ int print_check(const server::Config& config) {
     return kExitNormal;
 }
 
-int print_status(const server::Config& config) {
+int print_status(const config::Config& config) {
     const auto watch = server::HangWatch::of_command();
     const auto role = server::ask_role(config.data_dir);
     if (!role) return fail(role.error(), kExitUnexpected);

@@ -14,7 +14,7 @@
 
 #include <algorithm>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -42,7 +42,7 @@ std::string rivals_text(const zab::SourceConflict& rivals, std::span<const zab::
 
 Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::string>& members,
                                                     const std::vector<std::string>& more_targets,
-                                                    server::Scripts scripts) {
+                                                    config::Scripts scripts) {
     RecoveryCandidates candidates;
     for (const auto& member : members) {
         const auto place = ZABD_TRY(candidates.place_of(member, scripts));
@@ -66,9 +66,9 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     return failure(why.code, why.where + ". Give an empty directory for the state with --to\n" + candidates.findings_);
 }
 
-Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member, server::Scripts scripts) {
+Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member, config::Scripts scripts) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
-    const auto config = ZABD_TRY(server::read_config(member, {}, scripts));
+    const auto config = ZABD_TRY(config::read_config(member, {}, scripts));
     if (!archives_.insert(config.backup.archive_directory).second) return config.layout();
     server::ArchiveLookout lookout(config, {});
     lookout.await(server::ArchiveLookout::Until::kTried,
@@ -208,4 +208,4 @@ Result<std::string> RecoveryCandidates::recover(Purpose purpose) {
            "Start the recovered ones. Then start all others empty, with only myid in dataDir.\n";
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

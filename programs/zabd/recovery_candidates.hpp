@@ -17,14 +17,14 @@
 #include <string>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 class RecoveryCandidates {
 public:
     /// `members`: the zoo.cfg, the dataDir or a quarantine of each. Some may be missing or corrupt. `more_targets`:
     /// empty directories, each as a zoo.cfg or a dataDir.
     static Result<RecoveryCandidates> find(const std::vector<std::string>& members,
-                                           const std::vector<std::string>& more_targets, server::Scripts scripts);
+                                           const std::vector<std::string>& more_targets, config::Scripts scripts);
 
     /// What each one has, what recover() would do, and what may be lost.
     [[nodiscard]] std::string plan() const;
@@ -34,7 +34,7 @@ public:
 private:
     RecoveryCandidates() = default;
     /// Also looks at the archive that a zoo.cfg names.
-    Result<storage::Layout> place_of(const std::string& member, server::Scripts scripts);
+    Result<storage::Layout> place_of(const std::string& member, config::Scripts scripts);
     Result<void> add(const storage::Layout& place);
     /// Returns whether it has a history.
     Result<bool> consider(const storage::Layout& place, server::StoredState stored);
@@ -53,4 +53,4 @@ private:
     Zxid archived_{};
 };
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -31,12 +31,12 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
-Result<void> migrate_zookeeper_data(const server::Config& config, const server::ServiceManager& service_manager) {
+Result<void> migrate_zookeeper_data(const config::Config& config, const server::ServiceManager& service_manager) {
     const server::ServiceManager::TimeoutExtension extension(service_manager);
-    const server::MigrationOptions options{config.data_dir, config.log_dir, !server::votes_alone(config)};
+    const server::MigrationOptions options{config.data_dir, config.log_dir, !config::votes_alone(config)};
     const auto migration = ZABD_TRY(server::check_migration(options));
     if (migration == server::Migration::kEmptied) {
         server::log_warning(
@@ -64,7 +64,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
 }
 
 /// As `zabd --check`, beside the running server.
-Result<void> check_restart(const server::Config& config) try {
+Result<void> check_restart(const config::Config& config) try {
     ZABD_TRY(check_mounts(config));
     const auto check = check_start(config);
     if (!check.data) return check.data;
@@ -74,7 +74,7 @@ Result<void> check_restart(const server::Config& config) try {
     return failure(ErrorKind::kIo, exception.what());
 }
 
-Result<void> check_reopening(const server::Config& config) {
+Result<void> check_reopening(const config::Config& config) {
     const auto problems = check_ports(config);
     return problems ? Result<void>() : std::unexpected(problems.error());
 }
@@ -82,7 +82,7 @@ Result<void> check_reopening(const server::Config& config) {
 /// Runs one Runtime after another: a repair, a restore or a failed hot restart reopens the server in the same process.
 class ServerProcess {
 public:
-    ServerProcess(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup)
+    ServerProcess(const config::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup)
         : config_(config), options_(options), cleanup_(cleanup) {}
 
     /// Returns the exit code.
@@ -100,9 +100,9 @@ private:
     void print_greeting(std::uint16_t port, const admin::Admin::Addresses& admin);
     End hand_over(server::hot_restart::OutgoingHandover outgoing);
 
-    const server::Config& config_;
-    server::Config current_;  // with the stored members, as the last runtime began
-    std::vector<server::PortProblem> problems_;
+    const config::Config& config_;
+    config::Config current_;  // with the stored members, as the last runtime began
+    std::vector<config::PortProblem> problems_;
     const ServingOptions& options_;
     BackgroundCleanup& cleanup_;
     server::HeldSignals signals_;
@@ -128,7 +128,7 @@ int ServerProcess::run_until_exit() {
 
 ServerProcess::End ServerProcess::check_config() {
     for (const auto& warning : config_.warnings) server::log_warning("{}", warning);
-    for (const auto& warning : server::archive_warnings(config_)) server::log_warning("{}", warning);
+    for (const auto& warning : config::archive_warnings(config_)) server::log_warning("{}", warning);
     const auto current = current_config(config_);
     if (const auto closed = check_plain_port_stays_closed(config_, current); !closed)
         return fail(closed.error(), kExitBadConfig);
@@ -204,7 +204,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
              },
          .check_reopening = [config = current_] { return check_reopening(config); },
          .check_restart = check_restart,
-         .reread = options_.reread ? options_.reread : [config = config_] { return Result<server::Config>(config); },
+         .reread = options_.reread ? options_.reread : [config = config_] { return Result<config::Config>(config); },
          .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
@@ -276,7 +276,7 @@ int fail(const Error& error, int code) {
     return error.code == ErrorKind::kBadConfig ? kExitBadConfig : code;
 }
 
-int serve(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup) {
+int serve(const config::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup) {
     server::raise_descriptor_limit();
     server::explain_failed_allocations();
     return ServerProcess(config, options, cleanup).run_until_exit();
@@ -294,4 +294,4 @@ bool BackgroundCleanup::await(std::chrono::milliseconds max) {
     return pending_.empty();
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

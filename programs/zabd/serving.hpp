@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 /// Runs work that may hang and need not finish: above all, destroying a server that has closed its ports and data.
 ///
@@ -33,13 +33,13 @@ struct ServingOptions {
     bool take_over = false;              // hot restart, if a process already serves this data directory
     std::vector<std::string> arguments;  // of this process, with which SIGUSR2 spawns the new one
     server::ServiceManager service_manager{};
-    server::Reread reread{};
+    config::Reread reread{};
 };
 
 /// Logs the error and returns the exit code: that of a bad configuration if it is one, else `code`.
 int fail(const Error& error, int code);
 
 /// Returns the exit code.
-int serve(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup);
+int serve(const config::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -8,7 +8,7 @@
 
 #include <iostream>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
 /// Not through the log, because an error may have several lines.
@@ -98,4 +98,4 @@ void declare_setup_commands(CLI::App& app, std::function<int()>& chosen) {
     });
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

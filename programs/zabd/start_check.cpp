@@ -25,10 +25,10 @@
 #include <filesystem>
 #include <utility>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
-Result<void> check_addresses(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running,
+Result<void> check_addresses(const config::Config& config, bool is_hot_restart, const server::PortNumbers& running,
                              StartCheck& check) {
     for (const auto& listener : listeners_of(config)) {
         if (!listener.why_closed.empty()) continue;
@@ -36,7 +36,7 @@ Result<void> check_addresses(const server::Config& config, bool is_hot_restart, 
         if (possible.error.empty() || (possible.in_use && running.contains(listener.port))) continue;
         auto text = std::string(listener.prefix) + possible.error;
         if (const auto& lines = config.peer_lines();
-            lines && listener.kind == server::Listener::Kind::kElection && !possible.in_use && !listener.imposed)
+            lines && listener.kind == config::Listener::Kind::kElection && !possible.in_use && !listener.imposed)
             text += net::own_line_hint(lines->self);
         if (!listener.required || possible.in_use ||
             (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
@@ -47,12 +47,12 @@ Result<void> check_addresses(const server::Config& config, bool is_hot_restart, 
             return failure(ErrorKind::kIo, text);
         }
     }
-    for (auto& warning : server::loopback_name_warnings(config)) check.obstacles.push_back(std::move(warning));
+    for (auto& warning : config::loopback_name_warnings(config)) check.obstacles.push_back(std::move(warning));
     return {};
 }
 
 /// A start creates the file and its directories, so the nearest that exists decides.
-Result<void> check_audit_file(const server::AuditConfig& audit) {
+Result<void> check_audit_file(const config::AuditConfig& audit) {
     const FileCall call(audit.file);
     std::error_code ignored;
     auto path = std::filesystem::absolute(audit.file, ignored);
@@ -64,30 +64,30 @@ Result<void> check_audit_file(const server::AuditConfig& audit) {
     return {};
 }
 
-Result<void> check_audit_log(const server::AuditConfig& audit, std::vector<std::string>& obstacles) {
+Result<void> check_audit_log(const config::AuditConfig& audit, std::vector<std::string>& obstacles) {
     if (!audit.enabled || audit.file.empty()) return {};
     // A running server repeats this check, and each call that hangs keeps a thread.
     if (std::ranges::count(FileCall::hung(), audit.file, &FileCall::Hung::path) == 0) {
         const BackgroundCall<Result<void>> check([audit] { return check_audit_file(audit); });
-        if (check.done_within(server::kOptionalFileWaitMax)) return check.result();
+        if (check.done_within(config::kOptionalFileWaitMax)) return check.result();
     }
     obstacles.push_back(audit.file.string() + ": the audit log does not answer. Check its disk or share");
     return {};
 }
 
-Result<void> check_listening(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running,
+Result<void> check_listening(const config::Config& config, bool is_hot_restart, const server::PortNumbers& running,
                              StartCheck& check) {
     const auto problems = ZABD_TRY(check_ports(config));
     for (const auto& problem : problems) check.problems.push_back(problem.text);
-    check.isolated = std::ranges::any_of(problems, &server::PortProblem::isolates);
+    check.isolated = std::ranges::any_of(problems, &config::PortProblem::isolates);
     if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, problems) : std::nullopt)
         return failure(ErrorKind::kBadConfig, "the running server goes on: " + problem->text);
     return check_addresses(config, is_hot_restart, running, check);
 }
 
-Result<void> check_data(const server::Config& config, bool is_running, std::vector<std::string>& obstacles) {
+Result<void> check_data(const config::Config& config, bool is_running, std::vector<std::string>& obstacles) {
     ZABD_TRY(server::check_directories(config));
-    const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
+    const auto migration = server::check_migration({config.data_dir, config.log_dir, !config::votes_alone(config)});
     if (migration == server::Migration::kDue) {
         obstacles.push_back(config.data_dir.string() +
                             ": holds files of Apache ZooKeeper (version-2), whose data zabd migrates in place");
@@ -98,36 +98,36 @@ Result<void> check_data(const server::Config& config, bool is_running, std::vect
     if (!usable && !is_running) obstacles.push_back(std::move(usable.error().where));
     const auto members = ZABD_TRY(storage::read_stored_members(storage::real_file_system(), config.layout()));
     ZABD_TRY(check_plain_port_stays_closed(config, with_stored_members(config, members)));
-    return server::check_stored_members(config, members);
+    return config::check_stored_members(config, members);
 }
 
 }  // namespace
 
-Result<std::vector<server::PortProblem>> check_ports(const server::Config& config) {
+Result<std::vector<config::PortProblem>> check_ports(const config::Config& config) {
     ZABD_TRY(server::check_sasl(config.sasl));
-    return server::check_listeners(config);
+    return config::check_listeners(config);
 }
 
-server::Config current_config(const server::Config& config) {
+config::Config current_config(const config::Config& config) {
     if (!config.core.zab.reconfig_enabled) return config;
     const auto members = storage::read_stored_members(storage::real_file_system(), config.layout());
-    return server::with_stored_members(config, members.value_or(""));
+    return config::with_stored_members(config, members.value_or(""));
 }
 
-Result<void> check_mounts(const server::Config& config) {
+Result<void> check_mounts(const config::Config& config) {
     auto mounted = storage::check_log_mounted(storage::real_file_system(), config.layout());
     if (!mounted)
         mounted.error().where += " Nothing was changed. If the disk is lost, start a member empty, or use zabd recover";
     return mounted;
 }
 
-bool client_port_is_used(const server::Config& config) {
-    return std::ranges::any_of(listeners_of(config), [](const server::Listener& one) {
+bool client_port_is_used(const config::Config& config) {
+    return std::ranges::any_of(listeners_of(config), [](const config::Listener& one) {
         return one.is_for_clients() && net::check_listening(one.address, one.port).in_use;
     });
 }
 
-std::string summary_text(const server::Config& config) {
+std::string summary_text(const config::Config& config) {
     auto text = listeners_text(config);
     const auto add = [&](std::string_view name, const std::string& value) {
         text += fmt::format("{:<26} {}\n", name, printable(value));
@@ -144,7 +144,7 @@ std::string summary_text(const server::Config& config) {
     return text;
 }
 
-StartCheck check_start(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running) {
+StartCheck check_start(const config::Config& config, bool is_hot_restart, const server::PortNumbers& running) {
     StartCheck check;
     check.data = check_data(config, !running.empty(), check.obstacles);
     check.listening = check_listening(current_config(config), is_hot_restart, running, check);
@@ -152,4 +152,4 @@ StartCheck check_start(const server::Config& config, bool is_hot_restart, const 
     return check;
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

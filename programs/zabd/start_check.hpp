@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 struct StartCheck {
     std::vector<std::string> obstacles;  // temporary: another server is running, or data are not imported yet
@@ -23,18 +23,18 @@ struct StartCheck {
 /// `is_hot_restart`: clients are waiting, so the server cannot wait for its host name to resolve. Port problems that
 /// the running server has not started with are errors then.
 /// `running`: the ports of the server that runs in the data directory. A restart frees them, and the directory.
-[[nodiscard]] StartCheck check_start(const server::Config& config, bool is_hot_restart = false,
+[[nodiscard]] StartCheck check_start(const config::Config& config, bool is_hot_restart = false,
                                      const server::PortNumbers& running = {});
 /// The part of check_start() that covers the listeners, their certificates and the SASL credentials.
-Result<std::vector<server::PortProblem>> check_ports(const server::Config& config);
+Result<std::vector<config::PortProblem>> check_ports(const config::Config& config);
 /// `config` with the membership stored in the data directory, if that is newer.
-[[nodiscard]] server::Config current_config(const server::Config& config);
+[[nodiscard]] config::Config current_config(const config::Config& config);
 /// Call it before the other checks. An error means exit code 1, so that a service manager retries. A wait in this
 /// process might never end: a container need not see later mounts.
-Result<void> check_mounts(const server::Config& config);
-[[nodiscard]] bool client_port_is_used(const server::Config& config);
+Result<void> check_mounts(const config::Config& config);
+[[nodiscard]] bool client_port_is_used(const config::Config& config);
 
 /// What a start would understand: the ports, the directories, the id and the members.
-[[nodiscard]] std::string summary_text(const server::Config& config);
+[[nodiscard]] std::string summary_text(const config::Config& config);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

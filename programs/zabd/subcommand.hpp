@@ -6,7 +6,7 @@
 #include <functional>
 #include <memory>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 template <class Subcommand>
 void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
@@ -15,4 +15,4 @@ void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
     app->callback([command, &chosen] { chosen = [command] { return command->run(); }; });
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -17,7 +17,7 @@
 #include <algorithm>
 #include <map>
 
-namespace zabd::program {
+namespace zabd::programs {
 namespace {
 
 using ops::subtree::ExportedNode;
@@ -179,4 +179,4 @@ Result<std::string> import_tree(const TreeImportOptions& options) {
     return report + backup::NewHistory::kLockAdvice + advice_for_members(options, history);
 }
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -17,7 +17,7 @@
 #include <optional>
 #include <string>
 
-namespace zabd::program {
+namespace zabd::programs {
 
 struct TreeImportOptions {
     std::string file;  // "-": standard input
@@ -32,4 +32,4 @@ struct TreeImportOptions {
 /// Returns a report for the operator.
 Result<std::string> import_tree(const TreeImportOptions& options);
 
-}  // namespace zabd::program
+}  // namespace zabd::programs

@@ -5,9 +5,9 @@
 namespace zabd::server {
 
 Result<void> ClientPorts::Port::listen(net::ClientServer& server) {
-    auto opened = !wanted                           ? Result<void>()
-                  : kind == Listener::Kind::kClient ? server.listen(wanted->host, wanted->port)
-                                                    : server.listen_secure(wanted->host, wanted->port);
+    auto opened = !wanted                                   ? Result<void>()
+                  : kind == config::Listener::Kind::kClient ? server.listen(wanted->host, wanted->port)
+                                                            : server.listen_secure(wanted->host, wanted->port);
     failed = !opened;
     if (opened) open = wanted;
     return opened;
@@ -16,10 +16,10 @@ Result<void> ClientPorts::Port::listen(net::ClientServer& server) {
 Result<void> ClientPorts::open(net::ClientServer& server, bool inherits_plain) {
     follow_config();
     for (auto& port : ports_) {
-        if (inherits_plain && port.kind == Listener::Kind::kClient) {
+        if (inherits_plain && port.kind == config::Listener::Kind::kClient) {
             port.open = port.wanted;
         } else if (auto opened = port.listen(server); !opened) {
-            if (inherits_plain || !listener_to_open(config_, port.kind).value().imposed) return opened;
+            if (inherits_plain || !config::listener_to_open(config_, port.kind).value().imposed) return opened;
         }
     }
     return {};
@@ -27,16 +27,19 @@ Result<void> ClientPorts::open(net::ClientServer& server, bool inherits_plain) {
 
 void ClientPorts::follow_config() {
     for (auto& port : ports_) {
-        const auto listener = listener_to_open(config_, port.kind);
-        port.wanted = listener ? std::optional(Endpoint{listener->address, listener->port}) : std::nullopt;
+        const auto listener = config::listener_to_open(config_, port.kind);
+        port.wanted = listener ? std::optional(wire::Endpoint{listener->address, listener->port}) : std::nullopt;
     }
 }
 
 bool ClientPorts::must_move() const { return std::ranges::any_of(ports_, &Port::must_move); }
 
 bool ClientPorts::lacks_port() const {
-    const auto stays_closed = [](const Listener& one) { return one.is_for_clients() && !one.why_closed.empty(); };
-    return std::ranges::any_of(ports_, &Port::failed) || std::ranges::any_of(listeners_of(config_), stays_closed);
+    const auto stays_closed = [](const config::Listener& one) {
+        return one.is_for_clients() && !one.why_closed.empty();
+    };
+    return std::ranges::any_of(ports_, &Port::failed) ||
+           std::ranges::any_of(config::listeners_of(config_), stays_closed);
 }
 
 void ClientPorts::move(net::ClientServer& server) {
@@ -46,7 +49,7 @@ void ClientPorts::move(net::ClientServer& server) {
             return &other != &port && other.wanted && other.wanted->port == port.open->port;
         };
         if (port.wanted && std::ranges::none_of(ports_, needs_its_number)) continue;
-        port.kind == Listener::Kind::kClient ? server.close_plain_port() : server.close_secure_port();
+        port.kind == config::Listener::Kind::kClient ? server.close_plain_port() : server.close_secure_port();
         port.open.reset();
     }
     for (auto& port : ports_) {

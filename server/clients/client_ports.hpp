@@ -17,7 +17,7 @@ namespace zabd::server {
 class ClientPorts {
 public:
     /// The references must outlive the object.
-    ClientPorts(const Config& config, RateLimitedLog& log) : config_(config), log_(log) {}
+    ClientPorts(const config::Config& config, RateLimitedLog& log) : config_(config), log_(log) {}
 
     /// `inherits_plain`: a hot restart has taken care of the plain port.
     Result<void> open(net::ClientServer& server, bool inherits_plain);
@@ -31,18 +31,18 @@ public:
 
 private:
     struct Port {
-        Listener::Kind kind;
-        std::optional<Endpoint> wanted{};
-        std::optional<Endpoint> open{};
+        config::Listener::Kind kind;
+        std::optional<wire::Endpoint> wanted{};
+        std::optional<wire::Endpoint> open{};
         bool failed = false;  // the last attempt, which may have closed the former port
 
         [[nodiscard]] bool must_move() const { return failed || wanted != open; }
         Result<void> listen(net::ClientServer& server);
     };
 
-    const Config& config_;
+    const config::Config& config_;
     RateLimitedLog& log_;
-    std::array<Port, 2> ports_{{{Listener::Kind::kClient}, {Listener::Kind::kSecureClient}}};
+    std::array<Port, 2> ports_{{{config::Listener::Kind::kClient}, {config::Listener::Kind::kSecureClient}}};
 };
 
 }  // namespace zabd::server

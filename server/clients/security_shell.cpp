@@ -18,27 +18,28 @@ Result<void> open_endpoint(std::unique_ptr<tls::Endpoint>& endpoint, tls::Endpoi
 
 }  // namespace
 
-Result<void> check_sasl(const SaslConfig& sasl) {
+Result<void> check_sasl(const config::SaslConfig& sasl) {
     if (sasl.clients) ZABD_TRY(sasl::check(*sasl.clients));
     return sasl.members ? sasl::check(*sasl.members) : Result<void>{};
 }
 
-SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RateLimitedLog& log)
+SecurityShell::SecurityShell(boost::asio::io_context& io, const config::Config& config, CoreFeed& feed,
+                             RateLimitedLog& log)
     : config_(config), feed_(feed), log_(log), client_checks_(io), member_checks_(io), own_logins_(io) {}
 
 Result<void> SecurityShell::open() {
-    const auto budget = descriptor_budget(config_, descriptor_limit());
+    const auto budget = config::descriptor_budget(config_, descriptor_limit());
     if (config_.serves_tls()) {
-        auto options = client_tls_options(config_, budget, cpu_limit());
+        auto options = config::client_tls_options(config_, budget, cpu_limit());
         ZABD_TRY(open_endpoint(client_tls_, std::move(options)));
     }
-    if (config_.has_quorum_tls()) ZABD_TRY(open_endpoint(quorum_tls_, endpoint_options(config_.quorum_tls)));
+    if (config_.has_quorum_tls()) ZABD_TRY(open_endpoint(quorum_tls_, config::endpoint_options(config_.quorum_tls)));
     return check_sasl(config_.sasl);
 }
 
 void SecurityShell::update_member_hosts() {
     if (!quorum_tls_) return;
-    auto purpose = quorum_purpose(config_);
+    auto purpose = config::quorum_purpose(config_);
     quorum_tls_->set_purpose(purpose);
     // Files that both ports share are refused for both: the members' test is the stricter one.
     const auto &clients = config_.client_tls, &members = config_.quorum_tls;

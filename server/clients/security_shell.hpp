@@ -19,12 +19,12 @@
 namespace zabd::server {
 
 /// Whether the keytabs for clients and members can be used.
-[[nodiscard]] Result<void> check_sasl(const SaslConfig& sasl);
+[[nodiscard]] Result<void> check_sasl(const config::SaslConfig& sasl);
 
 class SecurityShell {
 public:
     /// All arguments must outlive the object.
-    SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RateLimitedLog& log);
+    SecurityShell(boost::asio::io_context& io, const config::Config& config, CoreFeed& feed, RateLimitedLog& log);
 
     Result<void> open();
     /// Call it when the own server line may have changed: new certificates must name its hosts.
@@ -44,7 +44,7 @@ public:
 private:
     void on_step(ConnectionId connection, const std::string& address, const Result<sasl::Step>& step);
 
-    const Config& config_;
+    const config::Config& config_;
     CoreFeed& feed_;
     RateLimitedLog& log_;
     std::unique_ptr<tls::Endpoint> client_tls_;

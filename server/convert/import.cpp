@@ -240,7 +240,7 @@ private:
         report_.nodes = state_->state().tree.node_count();
         report_.sessions = state_->sessions().size();
         Result<void> written;
-        LargeNodes large(Config().net.frame_bytes_max);
+        LargeNodes large(config::Config().net.frame_bytes_max);
         state_->for_each_images([&](StateImages images) {
             large.add(images);
             if (written) written = target.put(std::move(images));

@@ -11,7 +11,7 @@
 namespace zabd::server {
 
 /// zabd.archive.store, for a running server. Its root file system may be read-only, so TMPDIR is not used.
-[[nodiscard]] inline std::unique_ptr<backup::Store> open_bucket(const Config& config,
+[[nodiscard]] inline std::unique_ptr<backup::Store> open_bucket(const config::Config& config,
                                                                 const std::atomic<bool>& stopping) {
     const auto layout = config.layout();
     return backup::open_rclone_store(config.backup.archive_store,
@@ -22,7 +22,7 @@ namespace zabd::server {
 }
 
 /// The directory, which is quicker, or else the bucket. nullptr: there is neither.
-[[nodiscard]] inline std::unique_ptr<backup::Store> open_own_archive(const Config& config,
+[[nodiscard]] inline std::unique_ptr<backup::Store> open_own_archive(const config::Config& config,
                                                                      const std::atomic<bool>& stopping) {
     const auto& directory = config.backup.archive_directory;
     if (!directory.empty()) return std::make_unique<backup::DirectoryStore>(storage::real_file_system(), directory);

@@ -20,7 +20,7 @@ public:
     /// A learner applies before its log has the transaction, and a backup must have what its clients have seen. The
     /// wait ends, because a member that lags leaves its role. On a full disk it ends before callers time out.
     Result<backup::SourceState> applied() override {
-        constexpr milliseconds kPollInterval{2};
+        constexpr Millis kPollInterval{2};
         const auto overdue_at = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         for (std::optional<Zxid> seen;;) {
             const auto now =
@@ -106,7 +106,7 @@ std::unique_ptr<backup::Source> DataAccess::source(std::uint64_t mebibytes_per_s
 }
 
 Result<void> DataAccess::await_checkpoint() {
-    constexpr milliseconds kPollInterval{20};
+    constexpr Millis kPollInterval{20};
     const auto reader = source(0);
     const auto present = ZABD_TRY(reader->present());
     for (bool first = true;; first = false) {

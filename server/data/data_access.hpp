@@ -28,7 +28,7 @@ public:
 
     /// The references must outlive the object. `reopen` runs on the core thread; false: the server is already shutting
     /// down.
-    DataAccess(const Config& config, Queries& queries, StorageShell& storage, std::function<bool(Work)> reopen)
+    DataAccess(const config::Config& config, Queries& queries, StorageShell& storage, std::function<bool(Work)> reopen)
         : queries_(queries),
           storage_(storage),
           reopen_(std::move(reopen)),

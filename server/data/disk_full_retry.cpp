@@ -14,7 +14,7 @@ namespace zabd::server {
 
 Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Result<void>()>& attempt) {
     using std::chrono::steady_clock;
-    constexpr milliseconds kPauseMin{1000};
+    constexpr Millis kPauseMin{1000};
     constexpr int kPausePerAttempt = 4;
     const bool waits = config_.ensemble || storage::real_file_system().exists(config_.layout().format()).value_or(true);
     auto began = steady_clock::now();
@@ -28,7 +28,7 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
     log_error("{}", line);
     service_manager_.status(line);
     while (full()) {
-        const auto took = std::chrono::duration_cast<milliseconds>(steady_clock::now() - began);
+        const auto took = std::chrono::duration_cast<Millis>(steady_clock::now() - began);
         if (signals.await_stop(std::max(kPauseMin, kPausePerAttempt * took))) break;
         began = steady_clock::now();
         done = attempt();
@@ -39,7 +39,7 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
     return done;
 }
 
-std::string full_disk_line(const Config& config, std::string_view purpose, const Error& error) {
+std::string full_disk_line(const config::Config& config, std::string_view purpose, const Error& error) {
     const auto other = config.log_dir == config.data_dir ? "" : " here or in " + config.log_dir.string();
     return fmt::format("disk full directory={}: free some space{}. This server waits to {} ({})",
                        config.data_dir.string(), other, purpose, error.where);

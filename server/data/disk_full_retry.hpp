@@ -20,7 +20,7 @@ namespace zabd::server {
 class DiskFullRetry {
 public:
     /// The references must outlive the object.
-    DiskFullRetry(const Config& config, const ServiceManager& service_manager)
+    DiskFullRetry(const config::Config& config, const ServiceManager& service_manager)
         : config_(config), service_manager_(service_manager) {}
 
     /// Returns the result of the last attempt. `purpose` continues "waits to".
@@ -29,12 +29,12 @@ public:
     [[nodiscard]] bool stopped() const { return stopped_; }
 
 private:
-    const Config& config_;
+    const config::Config& config_;
     const ServiceManager& service_manager_;
     bool stopped_ = false;
 };
 
 /// The line for the log when a server begins to wait after `error`. `purpose` continues "waits to".
-[[nodiscard]] std::string full_disk_line(const Config& config, std::string_view purpose, const Error& error);
+[[nodiscard]] std::string full_disk_line(const config::Config& config, std::string_view purpose, const Error& error);
 
 }  // namespace zabd::server

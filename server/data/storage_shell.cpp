@@ -26,7 +26,7 @@ std::int64_t written_at(const std::filesystem::path& file) {
     const auto time = std::filesystem::last_write_time(file, error);
     if (error) return 0;
     const auto wall = std::chrono::file_clock::to_sys(time).time_since_epoch();
-    return std::chrono::duration_cast<milliseconds>(wall).count();
+    return std::chrono::duration_cast<Millis>(wall).count();
 }
 
 /// Logs what is new in `now`, and notes it in `logged`.
@@ -41,7 +41,7 @@ void log_rewrites(storage::RewriteStats& logged, const storage::RewriteStats& no
 
 }  // namespace
 
-Result<void> check_directories(const Config& config) {
+Result<void> check_directories(const config::Config& config) {
     if (config.create_directories) return {};
     for (const auto& directory : {config.data_dir, config.log_dir}) {
         const auto kind = ZABD_TRY(storage::real_file_system().kind_of(directory));
@@ -54,13 +54,13 @@ Result<void> check_directories(const Config& config) {
 
 void log_storage_change(const std::string& line) { log_info("{}", line); }
 
-std::string advice_while_running(const Config& config) {
+std::string advice_while_running(const config::Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
     return "The tree in memory is intact, and a graceful shutdown writes it beside the corrupt files. Save it with "
            "zabctl export in case the disk fails at that, and restart the server";
 }
 
-StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed& feed)
+StorageShell::StorageShell(asio::io_context& io, const config::Config& config, CoreFeed& feed)
     : io_(io),
       config_(config),
       feed_(feed),
@@ -81,7 +81,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
         return failure(ErrorKind::kIo, "zxid=" + hex(loader->zxid()) + " is not known to be committed");
     storage::RecoveredState found;
     const auto on_state = [&](const storage::RecoveredState& state, storage::Checkpoint& into) -> Result<void> {
-        ZABD_TRY(check_stored_members(config_, state.hard_state.members));
+        ZABD_TRY(config::check_stored_members(config_, state.hard_state.members));
         found = state;
         loading_ = &into;
         return preloaded ? Result<void>() : loader->end_checkpoint(found.checkpoint, found.hard_state);
@@ -89,7 +89,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
     const auto pass_state = [&] {
         large_nodes_ = loader->large_nodes();
         auto recovered = std::exchange(loader, nullptr)->finish(found, *loading_);
-        recovered.hard_state.members = members_at_start(config_, found.hard_state, recovered.state.tree);
+        recovered.hard_state.members = config::members_at_start(config_, found.hard_state, recovered.state.tree);
         callbacks.on_state(std::move(recovered));
     };
     const auto on_record = [&](LogRecord record) {
@@ -337,13 +337,13 @@ void StorageShell::warn_of_fast_syncs() const {
 }
 
 void StorageShell::warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now) {
-    const milliseconds running{now.sync_us_now / 1000};
-    if (running >= config_.slow_sync && milliseconds{before.sync_us_now / 1000} < config_.slow_sync)
+    const Millis running{now.sync_us_now / 1000};
+    if (running >= config_.slow_sync && Millis{before.sync_us_now / 1000} < config_.slow_sync)
         log_warning("slow disk: a sync of the log has not returned running_ms={}", running.count());
     if (now.syncs <= before.syncs) return;
     const auto average_us = (now.sync_us_sum - before.sync_us_sum) / (now.syncs - before.syncs);
     const auto slowest_us = now.sync_us_max > before.sync_us_max ? now.sync_us_max : average_us;
-    const milliseconds took{slowest_us / 1000};
+    const Millis took{slowest_us / 1000};
     if (took < config_.slow_sync) return;
     ++slow_syncs_;
     log_warning("slow disk: a sync of the log took_ms={} average_ms={} syncs={} since the last check", took.count(),

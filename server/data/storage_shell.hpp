@@ -30,14 +30,14 @@
 namespace zabd::server {
 
 /// ErrorKind::kIo if a directory does not exist and datadir.autocreate forbids to create it.
-Result<void> check_directories(const Config& config);
+Result<void> check_directories(const config::Config& config);
 
 /// The server's storage::Report.
 void log_storage_change(const std::string& line);
 
 /// Advice for corruption that a running server has found. Call it on the core thread, which may change the members in
 /// `config`.
-[[nodiscard]] std::string advice_while_running(const Config& config);
+[[nodiscard]] std::string advice_while_running(const config::Config& config);
 
 /// Callbacks of StorageShell::open(), for the owner that creates the core.
 struct RecoveryCallbacks {
@@ -51,7 +51,7 @@ struct RecoveryCallbacks {
 class StorageShell {
 public:
     /// All arguments must outlive the object.
-    StorageShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed);
+    StorageShell(boost::asio::io_context& io, const config::Config& config, CoreFeed& feed);
 
     /// Opens and locks the data directory, and reads the checkpoint and the log. With a preload, an error may only mean
     /// that the preload is stale.
@@ -145,7 +145,7 @@ private:
     void warn_of_checkpoint_corruption();
 
     boost::asio::io_context& io_;
-    const Config& config_;
+    const config::Config& config_;
     CoreFeed& feed_;
     ProgressSignal<storage::LogProgress> log_signal_;
     ProgressSignal<storage::CheckpointProgress> checkpoint_signal_;

@@ -11,7 +11,7 @@
 
 namespace zabd::server {
 
-void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
+void DynamicConfigWriter::write(const config::Config& config, wire::EnsembleLines lines) {
     if (config.file.empty() || lines.version == Zxid{}) return;
     lines.servers = config.ensemble->servers;  // see Ensemble::localized()
     if (const auto [own, added] = lines.servers.emplace(config.ensemble->self, config.ensemble->own()); added) {
@@ -25,13 +25,13 @@ void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
     });
 }
 
-bool DynamicConfigWriter::names_this_machine(const Ensemble& ensemble) const {
+bool DynamicConfigWriter::names_this_machine(const config::Ensemble& ensemble) const {
     return ensemble.listen_on_all_ips || std::ranges::any_of(ensemble.own().addresses(), [&](const auto& address) {
                return address.host == host_at_start_ || net::check_listening(address.host, 0).error.empty();
            });
 }
 
-void DynamicConfigWriter::write_with_retries(const Config& config, const EnsembleLines& lines) {
+void DynamicConfigWriter::write_with_retries(const config::Config& config, const wire::EnsembleLines& lines) {
     do {
         if (!names_this_machine(*config.ensemble)) continue;
         const auto written = write_now(config, lines);
@@ -45,13 +45,13 @@ void DynamicConfigWriter::write_with_retries(const Config& config, const Ensembl
     } while (worker_.sleep(std::chrono::seconds{1}, [this] { return versions_queued_ != 0; }));
 }
 
-Result<void> DynamicConfigWriter::write_now(const Config& config, const EnsembleLines& lines) {
+Result<void> DynamicConfigWriter::write_now(const config::Config& config, const wire::EnsembleLines& lines) {
     auto written = [&] {
         const FileCall call(config.file);
-        return write_config_files(config, lines);
+        return config::write_config_files(config, lines);
     }();
     if (written || written.error().code == ErrorKind::kNoSpace) return written;
-    const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
+    const auto instead = config::write_dynamic_file(config.data_dir / config.file.filename(), lines);
     if (!instead && instead.error().code == ErrorKind::kNoSpace) return std::unexpected(instead.error());
     if (!instead) {
         log_warning("cannot write the dynamic configuration file: {}; {}", written.error().where,

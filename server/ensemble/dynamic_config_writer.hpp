@@ -21,19 +21,19 @@ namespace zabd::server {
 class DynamicConfigWriter {
 public:
     /// `files`: the configuration without the stored members.
-    explicit DynamicConfigWriter(const Config& files)
+    explicit DynamicConfigWriter(const config::Config& files)
         : host_at_start_(files.ensemble ? files.ensemble->own().host : "") {}
 
     /// A server needs its own `server.N` line to start. If it is not a member, it gets the files of a joining observer.
-    void write(const Config& config, EnsembleLines lines);
+    void write(const config::Config& config, wire::EnsembleLines lines);
 
 private:
     /// May block for a name server.
-    [[nodiscard]] bool names_this_machine(const Ensemble& ensemble) const;
+    [[nodiscard]] bool names_this_machine(const config::Ensemble& ensemble) const;
     /// Retries until a newer version is queued.
-    void write_with_retries(const Config& config, const EnsembleLines& lines);
+    void write_with_retries(const config::Config& config, const wire::EnsembleLines& lines);
     /// Fails only if the disk is full.
-    Result<void> write_now(const Config& config, const EnsembleLines& lines);
+    Result<void> write_now(const config::Config& config, const wire::EnsembleLines& lines);
 
     const std::string host_at_start_;
     std::atomic<std::size_t> versions_queued_ = 0;

@@ -19,7 +19,8 @@ constexpr int kLeaderAttempts = 20;
 constexpr std::chrono::seconds kObstacleAge{60};
 
 /// A server listens at its former address until the change is committed.
-std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble, std::map<ServerId, wire::EnsembleServer> further) {
+std::vector<net::PeerAddress> addresses_of(const config::Ensemble& ensemble,
+                                           std::map<ServerId, wire::EnsembleServer> further) {
     auto servers = ensemble.servers;
     servers.emplace(ensemble.self, ensemble.own());
     servers.merge(further);
@@ -30,7 +31,7 @@ std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble, std::map<Se
     return addresses;
 }
 
-net::PeerLinksOptions links_options(const Ensemble& ensemble, net::PeerLinksOptions options) {
+net::PeerLinksOptions links_options(const config::Ensemble& ensemble, net::PeerLinksOptions options) {
     options.self = ensemble.self;
     options.listen_on_all = ensemble.listen_on_all_ips;
     options.leader_attempts = kLeaderAttempts;
@@ -53,9 +54,9 @@ LogTopic kind_of(net::PeerWarning::Kind kind) {
 
 }  // namespace
 
-PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-                     tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RateLimitedLog& log,
-                     MemberMessages::Deliver deliver)
+PeerShell::PeerShell(boost::asio::io_context& io, const config::Ensemble& ensemble,
+                     const net::PeerLinksOptions& security, tls::TicketKeys* ticket_keys, CoreFeed& feed,
+                     StorageShell& storage, RateLimitedLog& log, MemberMessages::Deliver deliver)
     : io_(io),
       feed_(feed),
       storage_(storage),
@@ -74,19 +75,19 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
 
 Result<void> PeerShell::listen() { return links_->listen(); }
 
-void PeerShell::set_members(const Ensemble& ensemble, const zab::ConfigurationTracker& members) {
+void PeerShell::set_members(const config::Ensemble& ensemble, const zab::ConfigurationTracker& members) {
     if (links_) links_->set_peers(addresses_of(ensemble, members.further_servers()));
     track_members(ensemble);
 }
 
-void PeerShell::follow_lists(const Ensemble& ensemble, const zab::ConfigurationTracker& members) {
+void PeerShell::follow_lists(const config::Ensemble& ensemble, const zab::ConfigurationTracker& members) {
     if (!links_ || !members.fixed()) return;
     auto omitted = members.further_servers();
     std::erase_if(omitted, [&](const auto& line) { return ensemble.servers.contains(line.first); });
     if (std::exchange(omitted_voters_, omitted) != omitted) links_->set_peers(addresses_of(ensemble, omitted));
 }
 
-void PeerShell::track_members(const Ensemble& ensemble) {
+void PeerShell::track_members(const config::Ensemble& ensemble) {
     std::erase_if(heard_, [&](const auto& entry) { return !ensemble.servers.contains(entry.first); });
     for (const auto& [member, line] : ensemble.servers) heard_.try_emplace(member);
     certificate_probes_.set_members(addresses_of(ensemble, {}));
@@ -122,7 +123,7 @@ void PeerShell::execute(const core::WrongPeer& output) {
     if (!links_) return;
     links_->disown(output.dialled);
     on_peer_warning({.kind = net::PeerWarning::Kind::kUnreachable,
-                     .about = std::to_string(number_of(output.dialled)),
+                     .about = std::to_string(config::number_of(output.dialled)),
                      .text = "cannot reach " + zab::server_name(output.dialled) + ": " +
                              zab::server_name(output.reached) +
                              " answers at its address. If that lasts, check DNS, the server lines and myid"});

@@ -31,16 +31,16 @@ namespace zabd::server {
 class PeerShell final : public net::PeerEvents {
 public:
     /// All arguments must outlive the object. `ticket_keys` are shared with the members; null: there are none.
-    PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
+    PeerShell(boost::asio::io_context& io, const config::Ensemble& ensemble, const net::PeerLinksOptions& security,
               tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RateLimitedLog& log,
               MemberMessages::Deliver deliver);
 
     /// Listens on the quorum port and on the election port.
     Result<void> listen();
-    void set_members(const Ensemble& ensemble, const zab::ConfigurationTracker& members);
+    void set_members(const config::Ensemble& ensemble, const zab::ConfigurationTracker& members);
     /// Without reconfiguration, also admits the stored voters that the file omits. They change only with an epoch,
     /// so call it after listen() and with each role.
-    void follow_lists(const Ensemble& ensemble, const zab::ConfigurationTracker& members);
+    void follow_lists(const config::Ensemble& ensemble, const zab::ConfigurationTracker& members);
     /// Closes all links. From now on the core gets no more inputs from here, not even PeerClosed for these links.
     void stop();
 
@@ -84,7 +84,7 @@ private:
     [[nodiscard]] LeaderThrottle::Written written() const {
         return {storage_.zxid_durable(), storage_.install_queue_bytes()};
     }
-    void track_members(const Ensemble& ensemble);
+    void track_members(const config::Ensemble& ensemble);
     void await_disk();
     void forget(LinkId link);
 

@@ -13,7 +13,7 @@
 
 namespace zabd::server {
 
-ReconfigShell::ReconfigShell(boost::asio::io_context& io, Config& config, CoreFeed& feed)
+ReconfigShell::ReconfigShell(boost::asio::io_context& io, config::Config& config, CoreFeed& feed)
     : io_(io), config_(config), feed_(feed), writer_(config) {
     if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
         voters_of_file_ = config.ensemble->membership.voters();
@@ -24,10 +24,10 @@ void ReconfigShell::execute(const core::CheckLine& check) {
     if (!members) return answer(check, members.error().where);
     if (checking_.exchange(true)) return answer(check, "the check of an earlier line still runs. Try again");
     auto next = config_;
-    follow_members(next, *members);
+    config::follow_members(next, *members);
     try {
         check_ = std::async(std::launch::async, [this, check, running = config_, next = std::move(next)] {
-            const auto possible = check_move(running, next);
+            const auto possible = config::check_move(running, next);
             checking_ = false;
             answer(check, possible ? "" : possible.error().where);
         });
@@ -46,11 +46,11 @@ void ReconfigShell::answer(const core::CheckLine& check, std::string objection) 
 
 bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& peers) {
     const auto& committed = members.committed();
-    follow_members(config_, committed);
+    config::follow_members(config_, committed);
     peers.set_members(*config_.ensemble, members);
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
-    if (withholds_plain_port(config_)) {  // with this line in its files, the next start would open the port
-        log_warning("{}", kWithheldPortWarning);
+    if (config::withholds_plain_port(config_)) {  // with this line in its files, the next start would open the port
+        log_warning("{}", config::kWithheldPortWarning);
     } else {
         writer_.write(config_, committed.lines);
     }

@@ -19,7 +19,7 @@ namespace zabd::server {
 class ReconfigShell {
 public:
     /// The arguments must outlive the object.
-    ReconfigShell(boost::asio::io_context& io, Config& config, CoreFeed& feed);
+    ReconfigShell(boost::asio::io_context& io, config::Config& config, CoreFeed& feed);
 
     void execute(const core::CheckLine& check);
     /// Returns whether the committed members have another version than at the last call.
@@ -30,7 +30,7 @@ private:
     void answer(const core::CheckLine& check, std::string objection);
 
     boost::asio::io_context& io_;
-    Config& config_;
+    config::Config& config_;
     CoreFeed& feed_;
     DynamicConfigWriter writer_;
     std::optional<Zxid> version_;

@@ -11,9 +11,9 @@
 
 namespace zabd::server::hot_restart {
 
-Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSockets inherited) {
+Result<InheritedPort> InheritedPort::open(const config::Config& config, net::ListeningSockets inherited) {
     InheritedPort port(config);
-    if (!listener_to_open(config, Listener::Kind::kClient)) {
+    if (!config::listener_to_open(config, config::Listener::Kind::kClient)) {
         // The secure port may take the number. If this process fails, the predecessor listens again.
         if (config.secure_port == net::local_end_of(inherited.front()).port)
             for (const auto& socket : inherited) ::shutdown(socket.get(), SHUT_RD);

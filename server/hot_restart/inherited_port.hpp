@@ -18,7 +18,7 @@ namespace zabd::server::hot_restart {
 class InheritedPort {
 public:
     /// `config` must outlive the object. Looks up a host name.
-    static Result<InheritedPort> open(const Config& config, net::ListeningSockets inherited);
+    static Result<InheritedPort> open(const config::Config& config, net::ListeningSockets inherited);
 
     /// 0: there is no plain port.
     [[nodiscard]] std::uint16_t number() const { return number_; }
@@ -29,10 +29,10 @@ public:
     Result<net::ListeningSockets> claim();
 
 private:
-    explicit InheritedPort(const Config& config) : config_(&config) {}
+    explicit InheritedPort(const config::Config& config) : config_(&config) {}
     Result<void> open_missing();
 
-    const Config* config_;
+    const config::Config* config_;
     std::vector<std::string> addresses_;  // in numbers
     std::uint16_t number_ = 0;
     net::ListeningSockets listening_;    // one for each address. Before open_missing(), some have another port number

@@ -65,7 +65,7 @@ LocalLink::Outcome fetch_more_sockets(LocalLink& link, net::ListeningSockets& li
 /// The new process's side of a PreloadLease, which lasts no longer than this object.
 class Preloader {
 public:
-    Preloader(const Config& config, const std::function<bool()>& stops) : config_(config), stops_(stops) {}
+    Preloader(const config::Config& config, const std::function<bool()>& stops) : config_(config), stops_(stops) {}
 
     /// nullptr: there is no preload, so this process does a full start.
     std::unique_ptr<PreloadedState> run() {
@@ -103,7 +103,7 @@ private:
                                                 .check_cancelled = [this] { return check_lease(); }});
         if (!files) return std::unexpected(files.error());
         log_info("preloaded zxid={} checkpoint_zxid={} took_ms={}", hex(loader->zxid()), hex(files->checkpoint.zxid),
-                 (std::chrono::steady_clock::now() - began) / milliseconds{1});
+                 (std::chrono::steady_clock::now() - began) / Millis{1});
         return PreloadedState{std::move(*files), std::move(loader)};
     }
 
@@ -120,7 +120,7 @@ private:
         return failure(ErrorKind::kIo, "the running server denies it: " + printable(message->text));
     }
 
-    const Config& config_;
+    const config::Config& config_;
     const std::function<bool()>& stops_;
     std::optional<LocalLink> link_;
     std::optional<std::string> refusal_;
@@ -128,7 +128,8 @@ private:
 
 }  // namespace
 
-Result<std::optional<IncomingHandover>> Predecessor::ask(const Config& config, const std::function<bool()>& stops) {
+Result<std::optional<IncomingHandover>> Predecessor::ask(const config::Config& config,
+                                                         const std::function<bool()>& stops) {
     Preloader preloader(config, stops);
     auto preloaded = preloader.run();
     if (stops()) return std::nullopt;
@@ -140,7 +141,7 @@ Result<std::optional<IncomingHandover>> Predecessor::ask(const Config& config, c
     return incoming;
 }
 
-Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Config& config,
+Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const config::Config& config,
                                                                      const std::function<bool()>& stops) {
     const auto holder = storage::lock_holder(config.data_dir);
     if (!holder) {
@@ -187,11 +188,10 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
 
 void Predecessor::confirm() { (void)link_.send({&kConfirmed, 1}); }
 
-void await_data_unlocked(const Config& config, const std::function<bool()>& stops) {
+void await_data_unlocked(const config::Config& config, const std::function<bool()>& stops) {
     const auto deadline = std::chrono::steady_clock::now() + step_timeout(config);
     const auto held = [&] { return storage::lock_holder(config.data_dir) || storage::lock_holder(config.log_dir); };
-    while (held() && !stops() && std::chrono::steady_clock::now() < deadline)
-        std::this_thread::sleep_for(milliseconds{10});
+    while (held() && !stops() && std::chrono::steady_clock::now() < deadline) std::this_thread::sleep_for(Millis{10});
 }
 
 }  // namespace zabd::server::hot_restart

@@ -21,7 +21,8 @@ public:
     /// Preloads if it may, and blocks until the running server has closed its data and sent its clients. nullopt: there
     /// is no server to replace, so this process starts normally, unless `stops` has returned true. After an error the
     /// running server keeps serving.
-    static Result<std::optional<IncomingHandover>> ask(const Config& config, const std::function<bool()>& stops);
+    static Result<std::optional<IncomingHandover>> ask(const config::Config& config,
+                                                       const std::function<bool()>& stops);
 
     [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
     /// This process serves the clients from now on.
@@ -29,7 +30,7 @@ public:
 
 private:
     explicit Predecessor(LocalLink link) : link_(std::move(link)) {}
-    static Result<std::optional<IncomingHandover>> ask_for_clients(const Config& config,
+    static Result<std::optional<IncomingHandover>> ask_for_clients(const config::Config& config,
                                                                    const std::function<bool()>& stops);
 
     LocalLink link_;
@@ -42,6 +43,6 @@ struct IncomingHandover {
 };
 
 /// Waits for the lock of the data directory. A process that is exiting, or that probes the lock, may hold it briefly.
-void await_data_unlocked(const Config& config, const std::function<bool()>& stops);
+void await_data_unlocked(const config::Config& config, const std::function<bool()>& stops);
 
 }  // namespace zabd::server::hot_restart

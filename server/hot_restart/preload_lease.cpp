@@ -6,7 +6,8 @@
 
 namespace zabd::server::hot_restart {
 
-PreloadLease::PreloadLease(Successor successor, const Config& config, StorageShell& storage, MemoryShell& memory)
+PreloadLease::PreloadLease(Successor successor, const config::Config& config, StorageShell& storage,
+                           MemoryShell& memory)
     : successor_(std::move(successor)),
       storage_(storage),
       memory_(memory),

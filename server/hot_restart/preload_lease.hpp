@@ -22,7 +22,7 @@ namespace zabd::server::hot_restart {
 class PreloadLease {
 public:
     /// The references must outlive the object. Its destructor leaves the checkpoint held, for the handover.
-    PreloadLease(Successor successor, const Config& config, StorageShell& storage, MemoryShell& memory);
+    PreloadLease(Successor successor, const config::Config& config, StorageShell& storage, MemoryShell& memory);
 
     [[nodiscard]] pid_t process() const { return successor_.process(); }
     /// Call it whenever something has happened, until it returns false: then the lease has ended. `objection`: why the

@@ -93,7 +93,8 @@ namespace fs = std::filesystem;
 /// Switches to the owner of `open`, but only if that user has an account and no third user can change any of `paths`.
 bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
     struct stat found{};
-    if (::lstat(open.c_str(), &found) != 0 || !first_writable_by_others(paths, found.st_uid).empty()) return false;
+    if (::lstat(open.c_str(), &found) != 0 || !config::first_writable_by_others(paths, found.st_uid).empty())
+        return false;
     const auto* user = ::getpwuid(found.st_uid);
     return user != nullptr && ::setgid(user->pw_gid) == 0 && ::initgroups(user->pw_name, user->pw_gid) == 0 &&
            ::setuid(found.st_uid) == 0;
@@ -109,9 +110,10 @@ fs::path data_dir_in(const fs::path& file) {
     return last;
 }
 
-Result<void> become_script_user(const fs::path& file, const Overrides& overrides, Scripts scripts, bool serves) {
-    auto paths = scripts_beside(file);
-    const bool asked_for = scripts_are_asked_for(file, scripts);
+Result<void> become_script_user(const fs::path& file, const config::Overrides& overrides, config::Scripts scripts,
+                                bool serves) {
+    auto paths = config::scripts_beside(file);
+    const bool asked_for = config::scripts_are_asked_for(file, scripts);
     const auto is_there = [](const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; };
     if (::geteuid() != 0 || (!asked_for && std::ranges::none_of(paths, is_there))) return {};
     const auto data_dir = overrides.data_dir ? fs::path(*overrides.data_dir) : data_dir_in(file);
@@ -126,7 +128,7 @@ Result<void> become_script_user(const fs::path& file, const Overrides& overrides
     if (::geteuid() != 0 || !asked_for || (server > 1 && server == ::getppid())) return {};
     paths.push_back(file);
     if (serves) paths.push_back(data_dir);
-    const auto open = first_writable_by_others(paths, 0);
+    const auto open = config::first_writable_by_others(paths, 0);
     if (open.empty() || (!serves && become_owner_of(open, paths))) return {};
     return failure(ErrorKind::kBadConfig,
                    printable(open.string()) +

@@ -36,9 +36,9 @@ Result<void> prepare_successor(const std::filesystem::path& data_dir);
 /// server's user before that. If no server runs, or one of root, the process stays root. Then nobody else may be able
 /// to change zoo.cfg, the scripts, dataDir or the directories above them. A server's own child needs no check: it gains
 /// no rights. A process that will not serve leaves dataDir out, and becomes the owner of the rest if that is a single
-/// other user. That is for scripts that are asked for: read_jvm_flags() checks the others itself. Call it before the
+/// other user. That is for scripts that are asked for: config::read_jvm_flags() checks the others itself. Call it before the
 /// configuration `file` is read. Does nothing unless this is root and bash may run scripts.
-[[nodiscard]] Result<void> become_script_user(const std::filesystem::path& file, const Overrides& overrides,
-                                              Scripts scripts, bool serves);
+[[nodiscard]] Result<void> become_script_user(const std::filesystem::path& file, const config::Overrides& overrides,
+                                              config::Scripts scripts, bool serves);
 
 }  // namespace zabd::server::hot_restart

@@ -40,8 +40,8 @@ inline constexpr char kPreloadDenied = 'd';   // a text: why
 inline constexpr char kMoreSockets = 'l';
 
 /// For each step of the running server: writing its checkpoint, answering its requests, closing its data.
-[[nodiscard]] inline milliseconds step_timeout(const Config& config) {
-    return std::min(config.hot_restart_timeout, milliseconds{10'000});
+[[nodiscard]] inline Millis step_timeout(const config::Config& config) {
+    return std::min(config.hot_restart_timeout, Millis{10'000});
 }
 inline constexpr int kSteps = 3;
 

@@ -10,7 +10,7 @@
 
 namespace zabd::server::hot_restart {
 
-HotRestartReceiver::HotRestartReceiver(Predecessor predecessor, InheritedPort port, const Config& config,
+HotRestartReceiver::HotRestartReceiver(Predecessor predecessor, InheritedPort port, const config::Config& config,
                                        net::ClientServer& server)
     : predecessor_(std::move(predecessor)),
       port_(std::move(port)),
@@ -18,8 +18,8 @@ HotRestartReceiver::HotRestartReceiver(Predecessor predecessor, InheritedPort po
       timeout_(config.ensemble ? config.core.zab.init_limit * config.core.zab.tick : config.hot_restart_timeout),
       deadline_(std::chrono::steady_clock::now() + timeout_) {}
 
-Result<HotRestartReceiver> HotRestartReceiver::begin(Predecessor predecessor, Handover& handover, const Config& config,
-                                                     net::ClientServer& server) {
+Result<HotRestartReceiver> HotRestartReceiver::begin(Predecessor predecessor, Handover& handover,
+                                                     const config::Config& config, net::ClientServer& server) {
     auto port = ZABD_TRY(InheritedPort::open(config, std::move(handover.listening)));
     std::erase_if(handover.clients, [&](const HandedClient& one) { return !port.admits(one.connection.socket); });
     server.hold();
@@ -40,7 +40,7 @@ Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()
     return true;
 }
 
-Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const Config& config,
+Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const config::Config& config,
                                                         CoreDriver& driver, net::ClientServer& server) {
     auto& handover = taken.handover;
     ZABD_ASSERT(!handover.listening.empty());

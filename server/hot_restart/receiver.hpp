@@ -25,7 +25,7 @@ class HotRestartReceiver {
 public:
     /// The references must outlive the object. Takes the listening sockets out of `handover`, and those clients that
     /// `config` does not admit: they are disconnected when the predecessor ends.
-    static Result<HotRestartReceiver> begin(Predecessor predecessor, Handover& handover, const Config& config,
+    static Result<HotRestartReceiver> begin(Predecessor predecessor, Handover& handover, const config::Config& config,
                                             net::ClientServer& server);
 
     [[nodiscard]] std::uint16_t port() const { return port_.number(); }
@@ -35,18 +35,19 @@ public:
     Result<bool> advance(bool serves, const std::function<void()>& on_ready);
 
 private:
-    HotRestartReceiver(Predecessor predecessor, InheritedPort port, const Config& config, net::ClientServer& server);
+    HotRestartReceiver(Predecessor predecessor, InheritedPort port, const config::Config& config,
+                       net::ClientServer& server);
 
     Predecessor predecessor_;
     InheritedPort port_;
     net::ClientServer* server_;
-    milliseconds timeout_;
+    Millis timeout_;
     std::chrono::steady_clock::time_point deadline_;
 };
 
 /// Passes the client port and the clients to `server` and to the core, which must not have started yet. nullopt: they
 /// come from an earlier runtime of this process, so no predecessor waits for a confirmation.
-Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const Config& config,
+Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const config::Config& config,
                                                         CoreDriver& driver, net::ClientServer& server);
 
 }  // namespace zabd::server::hot_restart

@@ -14,11 +14,11 @@ namespace zabd::server::hot_restart {
 
 using std::chrono::steady_clock;
 
-constexpr milliseconds kSlowClientsWaitMax{200};  // all other clients wait meanwhile
-constexpr milliseconds kHttpWaitMax{1000};        // only new HTTP requests wait meanwhile
+constexpr Millis kSlowClientsWaitMax{200};  // all other clients wait meanwhile
+constexpr Millis kHttpWaitMax{1000};        // only new HTTP requests wait meanwhile
 
-HotRestartSender::HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
-                                   net::ClientServer& server, RuntimeObserver* http)
+HotRestartSender::HotRestartSender(Successor successor, bool preloaded, const config::Config& config,
+                                   const core::Core& core, net::ClientServer& server, RuntimeObserver* http)
     : successor_(std::move(successor)),
       config_(config),
       core_(core),
@@ -54,7 +54,7 @@ bool HotRestartSender::drain_http() {
         http_drained_ = http_->pause_http();
         deadline_ = steady_clock::now() + std::min(kHttpWaitMax, step_timeout(config_) / 2);
     }
-    return http_drained_.wait_for(milliseconds{0}) == std::future_status::ready || steady_clock::now() >= deadline_;
+    return http_drained_.wait_for(Millis{0}) == std::future_status::ready || steady_clock::now() >= deadline_;
 }
 
 HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
@@ -63,7 +63,7 @@ HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
     if (http_drained_.valid()) http_->resume_http();
     if (listening_.empty()) return State::kDeclined;
     server_.resume(std::exchange(listening_, {}));
-    if (const auto secure = listener_to_open(config_, Listener::Kind::kSecureClient))
+    if (const auto secure = config::listener_to_open(config_, config::Listener::Kind::kSecureClient))
         if (auto opened = server_.listen_secure(secure->address, secure->port); !opened)
             log_error("{}", opened.error().where);
     return State::kDeclined;
@@ -77,7 +77,7 @@ OutgoingHandover HotRestartSender::collect() && {
         std::move(listening_), core_.inspect().zxid_applied(), {}, core_.inspect().hot_restart_state().recorded};
     const auto connections = server_.connections();
     auto budget_bytes =
-        std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, kMiB);
+        std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, config::kMiB);
     for (const auto id : connections) {
         auto client = core_.inspect().image_of(id);
         if (!client) continue;

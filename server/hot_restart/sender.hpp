@@ -36,7 +36,7 @@ public:
 
     /// The references must outlive the object. Unless the successor has `preloaded`, the caller has asked for a
     /// checkpoint of all that is applied. `http` may be null.
-    HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
+    HotRestartSender(Successor successor, bool preloaded, const config::Config& config, const core::Core& core,
                      net::ClientServer& server, RuntimeObserver* http);
 
     /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
@@ -55,7 +55,7 @@ private:
     State refuse(const std::string& why);
 
     Successor successor_;
-    const Config& config_;
+    const config::Config& config_;
     const core::Core& core_;
     net::ClientServer& server_;
     RuntimeObserver* http_;

@@ -9,7 +9,7 @@
 
 namespace zabd::server::hot_restart {
 
-constexpr milliseconds kReopeningCheckUsual{2};  // without TLS and Kerberos. A slower check ends in a later batch
+constexpr Millis kReopeningCheckUsual{2};  // without TLS and Kerberos. A slower check ends in a later batch
 
 bool HotRestartShell::serves() const {
     const auto status = core_.inspect().status();
@@ -80,7 +80,7 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
 void HotRestartShell::advance_candidate() {
     if (!candidate_) return;
     const bool checked = candidate_->reopening.done();
-    const auto wait_max = std::min<milliseconds>(FileCall::kHangsAfter, step_timeout(config_));
+    const auto wait_max = std::min<Millis>(FileCall::kHangsAfter, step_timeout(config_));
     if (!checked && candidate_->reopening.age() < wait_max) return;
     auto [successor, reopening, http] = *std::exchange(candidate_, std::nullopt);
     const auto could = checked ? reopening.result() : failure(ErrorKind::kIo, "its certificates or its keytab hang");

@@ -21,7 +21,7 @@ namespace zabd::server::hot_restart {
 class HotRestartShell {
 public:
     /// The arguments must outlive the shell, but `server` is needed only up to finish().
-    HotRestartShell(const Config& config, const core::Core& core, CoreFeed& feed, net::ClientServer& server,
+    HotRestartShell(const config::Config& config, const core::Core& core, CoreFeed& feed, net::ClientServer& server,
                     StorageShell& storage, MemoryShell& memory)
         : config_(config), core_(core), feed_(feed), server_(server), storage_(storage), memory_(memory) {}
 
@@ -59,7 +59,7 @@ private:
     void advance_preload(const std::string& objection);
     void advance_candidate();
 
-    const Config& config_;
+    const config::Config& config_;
     const core::Core& core_;
     CoreFeed& feed_;
     net::ClientServer& server_;

@@ -18,7 +18,7 @@
 
 namespace zabd::server {
 
-backup::StartingServer starting_server(const Config& config, const HardState& state, Zxid last) {
+backup::StartingServer starting_server(const config::Config& config, const HardState& state, Zxid last) {
     backup::StartingServer server{zab::lineage_of(state, last).id, last, votes_alone(config, state.members)};
     if (!config.backup.archives() || server.history == HistoryId::kNone) return server;
     for (const auto file : {storage::SideFile::kArchivePosition, storage::SideFile::kStorePosition}) {
@@ -65,7 +65,7 @@ struct ArchiveLookout::Reader {
         return read;
     }
 
-    const Config config;
+    const config::Config config;
     const backup::StartingServer server;
     const bool is_bucket;
     const std::chrono::steady_clock::time_point began;
@@ -79,7 +79,7 @@ struct ArchiveLookout::Reader {
     bool ended = false;
 };
 
-ArchiveLookout::ArchiveLookout(const Config& config, const backup::StartingServer& server) {
+ArchiveLookout::ArchiveLookout(const config::Config& config, const backup::StartingServer& server) {
     for (const bool is_bucket : {false, true}) {
         if (is_bucket ? config.backup.archive_store.empty() : config.backup.archive_directory.empty()) continue;
         readers_.push_back(std::make_shared<Reader>(config, server, is_bucket, began_));

@@ -16,12 +16,12 @@
 namespace zabd::server {
 
 /// `last`: the data have at least this zxid.
-[[nodiscard]] backup::StartingServer starting_server(const Config& config, const HardState& state, Zxid last);
+[[nodiscard]] backup::StartingServer starting_server(const config::Config& config, const HardState& state, Zxid last);
 
 class ArchiveLookout {
 public:
     /// Begins to read.
-    ArchiveLookout(const Config& config, const backup::StartingServer& server);
+    ArchiveLookout(const config::Config& config, const backup::StartingServer& server);
     /// Waits only briefly for the threads.
     ~ArchiveLookout();
 

@@ -30,7 +30,7 @@ DataAccess::Archived after_all(std::size_t count, DataAccess::Archived done) {
 
 }  // namespace
 
-Archives::Archives(const Config& config, DataAccess& access) : config_(config), access_(access) {
+Archives::Archives(const config::Config& config, DataAccess& access) : config_(config), access_(access) {
     const auto& keys = config.backup;
     if (!keys.archive_directory.empty() && !keys.archive_command.empty()) start_forwarder();
     if (!keys.archive_directory.empty() || !keys.archive_command.empty()) start_local();

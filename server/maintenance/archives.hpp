@@ -15,7 +15,7 @@ class Archives {
 public:
     /// `config` must have a destination. The references must outlive the object. Create it before the storage starts,
     /// so that no log is discarded.
-    Archives(const Config& config, DataAccess& access);
+    Archives(const config::Config& config, DataAccess& access);
 
     /// False: a thread hangs. It then changes no further file.
     bool stop();
@@ -32,7 +32,7 @@ private:
     [[nodiscard]] ArchiveThreadOptions of_archiver(const char* key, backup::ArchiverOptions options);
     [[nodiscard]] backup::OpenStore command_in(const std::filesystem::path& directory) const;
 
-    const Config& config_;
+    const config::Config& config_;
     DataAccess& access_;
     RevocableFiles files_{storage::real_file_system()};
     std::optional<ArchiveThread> forwarder_;  // outlives local_, which calls it

@@ -9,7 +9,7 @@
 
 namespace zabd::server {
 
-MaintenanceShell::MaintenanceShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
+MaintenanceShell::MaintenanceShell(boost::asio::io_context& io, const config::Config& config, DataAccess& data,
                                    Repairs& repairs)
     : repairs_(repairs), archive_deadline_(io) {
     if (config.backup.archives()) {

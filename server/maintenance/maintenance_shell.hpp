@@ -19,7 +19,7 @@ public:
     static constexpr std::chrono::seconds kArchiveAtStopMax{5};
 
     /// Starts the threads. Create it before the storage starts, so that it keeps the log that the archive needs.
-    MaintenanceShell(boost::asio::io_context& io, const Config& config, DataAccess& data, Repairs& repairs);
+    MaintenanceShell(boost::asio::io_context& io, const config::Config& config, DataAccess& data, Repairs& repairs);
 
     [[nodiscard]] bool found_corruption() const { return scrubber_ && !scrubber_->corruption().empty(); }
     void add_stats(ServerStats& stats) const;

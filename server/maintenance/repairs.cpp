@@ -14,7 +14,7 @@
 namespace zabd::server {
 namespace {
 
-std::string advice_for(const zab::Findings& found, const Config& config) {
+std::string advice_for(const zab::Findings& found, const config::Config& config) {
     if (found.fault == zab::Fault::kDistrusted && !found.may_discard)
         return "It must not vote, and zabd.scrub.repair=false: start it with an empty directory";
     if (!found.votes_alone) {
@@ -58,7 +58,7 @@ void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {
     tree_diverged_ = verdict.cause == kDigestMismatch && fits_twice;
 }
 
-Result<void> Repairs::execute(const Config& config, const std::optional<Memory>& memory) {
+Result<void> Repairs::execute(const config::Config& config, const std::optional<Memory>& memory) {
     if (!fault_) return {};
     if (std::exchange(tree_diverged_, false))
         diverged_state_ = read_stored_state(config.layout()).value_or(StoredState{}).state;
@@ -70,7 +70,7 @@ Result<void> Repairs::execute(const Config& config, const std::optional<Memory>&
     return done;
 }
 
-Result<void> Repairs::from_files(const Config& config) {
+Result<void> Repairs::from_files(const config::Config& config) {
     const auto metadata = ZABD_TRY(unless_corrupt(read_closed_metadata(config.layout())));
     const bool alone = votes_alone(config, metadata ? metadata->hard_state.members : "");
     StoredState stored;
@@ -85,14 +85,14 @@ Result<void> Repairs::from_files(const Config& config) {
         {[&](const auto& visit) { stored.state->for_each_images(visit); }, intact ? stored.state->zxid() : Zxid{}, {}});
 }
 
-Result<void> Repairs::from_memory(const Config& config, const Memory& memory) {
+Result<void> Repairs::from_memory(const config::Config& config, const Memory& memory) {
     const bool alone = votes_alone(config);
     const auto history = history_in_memory(memory.core, alone);
     return act_on({.copy = history ? zab::IntactCopy::kInMemory : zab::IntactCopy::kNone, .votes_alone = alone}, config,
                   memory.metadata, history.value_or(storage::IntactHistory{}));
 }
 
-Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
+Result<void> Repairs::act_on(zab::Findings found, const config::Config& config, storage::Metadata metadata,
                              const storage::IntactHistory& history) {
     using enum zab::Repair;
     found.fault = *fault_;

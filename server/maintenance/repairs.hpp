@@ -31,7 +31,7 @@ public:
     /// The data must not be opened before execute() has succeeded.
     [[nodiscard]] std::optional<zab::Fault> pending() const { return fault_; }
     /// Call it only while the data directory is closed.
-    Result<void> execute(const Config& config, const std::optional<Memory>& memory);
+    Result<void> execute(const config::Config& config, const std::optional<Memory>& memory);
 
     /// The number of repairs for faults that were found while the server ran.
     [[nodiscard]] std::uint64_t count() const { return count_; }
@@ -43,10 +43,10 @@ public:
     }
 
 private:
-    Result<void> from_files(const Config& config);
-    Result<void> from_memory(const Config& config, const Memory& memory);
+    Result<void> from_files(const config::Config& config);
+    Result<void> from_memory(const config::Config& config, const Memory& memory);
     /// Completes `found` with the fields that both callers share. `history` is the intact copy, if there is one.
-    Result<void> act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
+    Result<void> act_on(zab::Findings found, const config::Config& config, storage::Metadata metadata,
                         const storage::IntactHistory& history);
 
     std::optional<zab::Fault> fault_;

@@ -64,7 +64,7 @@ private:
 ///
 /// Threads   not the core thread: it waits until the member serves again.
 void log_diverged_nodes(const core::ImportedState& former, DataAccess& access) {
-    constexpr milliseconds kPollInterval{100};
+    constexpr Millis kPollInterval{100};
     while (!access.source(0)->present())
         if (!access.sleep(kPollInterval)) return;
     DivergedNodes diverged(former);
@@ -107,7 +107,8 @@ bool found_corruption(const Result<void>& outcome) { return !outcome && storage:
 
 }  // namespace
 
-Scrubber::Scrubber(const Config& config, DataAccess& access, std::shared_ptr<const core::ImportedState> diverged_state)
+Scrubber::Scrubber(const config::Config& config, DataAccess& access,
+                   std::shared_ptr<const core::ImportedState> diverged_state)
     : config_(config), access_(access), diverged_state_(std::move(diverged_state)), thread_([this] { run(); }) {}
 
 Scrubber::~Scrubber() {

@@ -16,7 +16,8 @@ class Scrubber {
 public:
     /// The references must outlive the object. `diverged_state`, unless null, is what this member had before it
     /// repaired itself: the thread first logs how that differed.
-    Scrubber(const Config& config, DataAccess& access, std::shared_ptr<const core::ImportedState> diverged_state);
+    Scrubber(const config::Config& config, DataAccess& access,
+             std::shared_ptr<const core::ImportedState> diverged_state);
     ~Scrubber();
     Scrubber(const Scrubber&) = delete;
     Scrubber& operator=(const Scrubber&) = delete;
@@ -31,7 +32,7 @@ private:
     Result<void> read_all();
     Result<void> read_log(backup::Source& source);
 
-    const Config& config_;
+    const config::Config& config_;
     DataAccess& access_;
     std::shared_ptr<const core::ImportedState> diverged_state_;
     mutable std::mutex mutex_;  // guards corruption_

@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kAnswerMax{5};
 
 /// A file that is removed at the end of the scope.
 struct TemporarySnapshot {
-    explicit TemporarySnapshot(const Config& config) : path(config.data_dir / "snapshot.unfinished") {}
+    explicit TemporarySnapshot(const config::Config& config) : path(config.data_dir / "snapshot.unfinished") {}
     ~TemporarySnapshot() { (void)storage::real_file_system().remove(path); }
     TemporarySnapshot(const TemporarySnapshot&) = delete;
     TemporarySnapshot& operator=(const TemporarySnapshot&) = delete;
@@ -35,12 +35,12 @@ Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpl
                    "the body is not a complete, uncompressed snapshot of ZooKeeper: " + state.error().where);
 }
 
-std::filesystem::path restore_note(const Config& config) {
+std::filesystem::path restore_note(const config::Config& config) {
     return config.layout().file(storage::SideFile::kRestoreNote);
 }
 
 /// Notes that this member has had its restore command for the ensemble. False: it had it before.
-Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
+Result<bool> note_restore(const config::Config& config, std::uint64_t ensemble) {
     auto& files = storage::real_file_system();
     const auto path = restore_note(config);
     const bool noted = ZABD_TRY(files.exists(path));
@@ -51,7 +51,7 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
 }
 
 /// An empty member joins those that were restored before it. Its own command must then not begin yet another history.
-Result<bool> has_joined_restored(const Config& config, const HardState& own, const core::ImportedState& state) {
+Result<bool> has_joined_restored(const config::Config& config, const HardState& own, const core::ImportedState& state) {
     const auto epoch = own.lineage.restored() ? own.lineage.first.epoch()
                                               : own.current_epoch - own.current_epoch % backup::kEpochStep;  // by 0.2.0
     const auto ensemble = backup::ensemble_of(state, epoch);
@@ -59,7 +59,7 @@ Result<bool> has_joined_restored(const Config& config, const HardState& own, con
     return note_restore(config, ensemble);
 }
 
-Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
+Result<void> replace_data(const config::Config& config, const backup::NewHistory& history) {
     const auto directory = ZABD_TRY(storage::NewDirectory::replace(config.layout(), log_storage_change));
     directory->keep_members();
     const auto ensemble = history.marks().ensemble;
@@ -90,7 +90,7 @@ Result<void> close_and_do(DataAccess& access, const std::function<Result<void>()
     return result;
 }
 
-Result<void> restore_state(const Config& config, const HardState& own, core::ImportedState& state,
+Result<void> restore_state(const config::Config& config, const HardState& own, core::ImportedState& state,
                            const WhenClosed& when_closed) {
     const auto joined = ZABD_TRY(has_joined_restored(config, own, state));
     if (joined) {
@@ -107,7 +107,7 @@ Result<void> restore_state(const Config& config, const HardState& own, core::Imp
 
 }  // namespace
 
-Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access) {
+Result<TakenSnapshot> take_snapshot(const config::Config& config, DataAccess& access) {
     ZABD_TRY(access.await_checkpoint());
     const TemporarySnapshot temporary(config);
     const auto zxid =
@@ -126,7 +126,7 @@ void SnapshotUpload::discard() {
     if (std::exchange(file_, nullptr)) (void)storage::real_file_system().remove(path_);
 }
 
-RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload) {
+RestoredSnapshot restore_snapshot(const config::Config& config, DataAccess& access, SnapshotUpload& upload) {
     const auto budget = memory_budget(config, memory_limit());
     const auto used =
         access.ask([](QueryContext& context, StorageShell&) { return context.core().inspect().status().state_bytes; });
@@ -159,11 +159,11 @@ RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, Snap
     return {zxid, pause};
 }
 
-std::optional<milliseconds> time_since_restore(const Config& config) {
+std::optional<Millis> time_since_restore(const config::Config& config) {
     std::error_code error;
     const auto written = std::filesystem::last_write_time(restore_note(config), error);
     if (error) return std::nullopt;
-    return std::chrono::abs(std::chrono::duration_cast<milliseconds>(std::chrono::file_clock::now() - written));
+    return std::chrono::abs(std::chrono::duration_cast<Millis>(std::chrono::file_clock::now() - written));
 }
 
 }  // namespace zabd::server

@@ -17,12 +17,12 @@ struct TakenSnapshot {
 };
 
 /// A file in ZooKeeper's format with all that the server had applied at the call.
-Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access);
+Result<TakenSnapshot> take_snapshot(const config::Config& config, DataAccess& access);
 
 /// A snapshot for restore_snapshot(), in a temporary file that the destructor removes. There may be one at a time.
 class SnapshotUpload {
 public:
-    explicit SnapshotUpload(const Config& config) : path_(config.data_dir / "restore.unfinished") {}
+    explicit SnapshotUpload(const config::Config& config) : path_(config.data_dir / "restore.unfinished") {}
     ~SnapshotUpload() { discard(); }
     SnapshotUpload(const SnapshotUpload&) = delete;
     SnapshotUpload& operator=(const SnapshotUpload&) = delete;
@@ -45,8 +45,8 @@ struct RestoredSnapshot {
 /// Begins a new history with this snapshot (storage/backup/new_history.hpp). A member never loads a state while it
 /// takes part in its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again. If the
 /// snapshot does not fit into memory beside the tree, it is loaded only after that tree is gone.
-RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload);
+RestoredSnapshot restore_snapshot(const config::Config& config, DataAccess& access, SnapshotUpload& upload);
 /// nullopt: this data directory was never restored.
-[[nodiscard]] std::optional<milliseconds> time_since_restore(const Config& config);
+[[nodiscard]] std::optional<Millis> time_since_restore(const config::Config& config);
 
 }  // namespace zabd::server

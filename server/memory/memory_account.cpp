@@ -8,7 +8,7 @@
 namespace zabd::server {
 
 MemoryAccount::MemoryAccount(std::uint64_t limit_bytes)
-    : margin_bytes_(std::min(limit_bytes / 16, 256 * kMiB)), usable_bytes_(limit_bytes - margin_bytes_) {}
+    : margin_bytes_(std::min(limit_bytes / 16, 256 * config::kMiB)), usable_bytes_(limit_bytes - margin_bytes_) {}
 
 void MemoryAccount::update(const Usage& usage) {
     usage_ = usage;
@@ -23,14 +23,14 @@ std::uint64_t MemoryAccount::free_without(std::uint64_t held_bytes) const {
 /// The lower bounds keep a server without free memory serving, so that clients can delete nodes.
 core::MemoryLeft MemoryAccount::left() const {
     const auto free = free_without(0);
-    const auto queue = std::clamp(free / 8, 4 * kMiB, 256 * kMiB);
+    const auto queue = std::clamp(free / 8, 4 * config::kMiB, 256 * config::kMiB);
     const auto client =
         std::clamp(queue / 2 / (usage_.connections + 1), std::uint64_t{4096}, core::MemoryLeft{}.client_bytes);
     return {.free_bytes = free, .queue_bytes = queue, .client_bytes = client};
 }
 
 std::uint64_t MemoryAccount::buffer_bytes_max(std::uint64_t buffered_bytes) const {
-    return std::clamp(free_without(buffered_bytes) / 2, 16 * kMiB, 512 * kMiB);
+    return std::clamp(free_without(buffered_bytes) / 2, 16 * config::kMiB, 512 * config::kMiB);
 }
 
 std::optional<std::size_t> MemoryAccount::clients_allowed() const {
@@ -44,12 +44,12 @@ int MemoryAccount::pressure_percent() const {
 
 bool MemoryAccount::compaction_due() const {
     const auto gain = usage_.waste_bytes - lasting_waste_bytes_;
-    const auto worth_a_pass = std::max(std::min(16 * kMiB, margin_bytes_), usage_.state_bytes / 32);
+    const auto worth_a_pass = std::max(std::min(16 * config::kMiB, margin_bytes_), usage_.state_bytes / 32);
     return gain >= worth_a_pass && gain >= std::min(usage_.state_bytes / 3 * 2, left().free_bytes / 2);
 }
 
 Millis MemoryAccount::interval() const {
-    return std::clamp(Millis(left().free_bytes / (8 * kMiB)), Millis(2), Millis(100));
+    return std::clamp(Millis(left().free_bytes / (8 * config::kMiB)), Millis(2), Millis(100));
 }
 
 }  // namespace zabd::server

@@ -10,13 +10,13 @@
 
 namespace zabd::server {
 
-MemoryAccount measured_account(const MemoryLimit& limit) {
+MemoryAccount measured_account(const config::MemoryLimit& limit) {
     MemoryAccount account(limit.bytes);
     account.update({.held_bytes = private_bytes()});
     return account;
 }
 
-MemoryShell::MemoryShell(const Config& config, CoreDriver& core, RateLimitedLog& log)
+MemoryShell::MemoryShell(const config::Config& config, CoreDriver& core, RateLimitedLog& log)
     : budget_(memory_budget(config, memory_limit())), account_(budget_.limit.bytes), core_(core), log_(log) {}
 
 /// Half of what is free of the tree's share, because the tree may grow while a batch is written.

@@ -15,14 +15,14 @@
 namespace zabd::server {
 
 /// Thread-safe: takes a fresh measurement.
-[[nodiscard]] MemoryAccount measured_account(const MemoryLimit& limit);
+[[nodiscard]] MemoryAccount measured_account(const config::MemoryLimit& limit);
 
 class MemoryShell {
 public:
     /// `core` and `log` outlive this.
-    MemoryShell(const Config& config, CoreDriver& core, RateLimitedLog& log);
+    MemoryShell(const config::Config& config, CoreDriver& core, RateLimitedLog& log);
 
-    [[nodiscard]] const MemoryBudget& budget() const { return budget_; }
+    [[nodiscard]] const config::MemoryBudget& budget() const { return budget_; }
     [[nodiscard]] const MemoryAccount& account() const { return account_; }
     /// What the checkpoint may borrow for a larger batch.
     [[nodiscard]] std::uint64_t spare_bytes() const;
@@ -42,7 +42,7 @@ public:
 private:
     void measure(std::uint64_t socket_bytes);
 
-    MemoryBudget budget_;
+    config::MemoryBudget budget_;
     MemoryAccount account_;
     CoreDriver& core_;
     RateLimitedLog& log_;

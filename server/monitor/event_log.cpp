@@ -79,7 +79,7 @@ void EventLog::write(const core::LimitHit& hit) {
 void EventLog::write(const net::Refusal& refusal) {
     if (refusal.reason == net::Refusal::Reason::kNotReading)
         ++limit_hits_.at(static_cast<std::size_t>(Limit::kNotReading));
-    warnings_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config_)); });
+    warnings_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, config::net_options(config_)); });
 }
 
 bool EventLog::may_log_slow_request() {

@@ -18,7 +18,7 @@ namespace zabd::server {
 class EventLog {
 public:
     /// The arguments must outlive the object.
-    EventLog(const Config& config, RateLimitedLog& warnings) : config_(config), warnings_(warnings) {}
+    EventLog(const config::Config& config, RateLimitedLog& warnings) : config_(config), warnings_(warnings) {}
 
     /// `applied`: the last transaction in this server's tree.
     void write(const core::Event& event, Zxid applied);
@@ -29,7 +29,7 @@ public:
 private:
     [[nodiscard]] bool may_log_slow_request();
 
-    const Config& config_;
+    const config::Config& config_;
     RateLimitedLog& warnings_;
     LimitHits limit_hits_{};
     std::chrono::steady_clock::time_point second_began_{};

@@ -83,13 +83,13 @@ void add_server(Text& text, const core::Status& status, const ServerStats& stats
                  stats.proposals.max);
 }
 
-std::string ports_text(const std::vector<Endpoint>& endpoints) {
+std::string ports_text(const std::vector<wire::Endpoint>& endpoints) {
     std::string text;
     for (const auto& endpoint : endpoints) text += (text.empty() ? "" : "|") + std::to_string(endpoint.port);
     return text;
 }
 
-void add_ensemble(Text& text, const Config& config) {
+void add_ensemble(Text& text, const config::Config& config) {
     const auto& ensemble = *config.ensemble;
     text.add("initLimit={}\nsyncLimit={}\nelectionAlg=3\n", config.core.zab.init_limit, config.core.zab.sync_limit)
         .add("electionPort={}\nquorumPort={}\n", ports_text(ensemble.own().election_endpoints()),
@@ -109,8 +109,7 @@ std::size_t item_count(const Lists& lists) {
 using ConnectionsByExpiry = std::map<std::int64_t, std::vector<const core::ConnectionStatus*>>;
 
 ConnectionsByExpiry by_expiry(const core::SessionsStatus& sessions,
-                              const std::vector<core::ConnectionStatus>& connections,
-                              milliseconds sessionless_timeout) {
+                              const std::vector<core::ConnectionStatus>& connections, Millis sessionless_timeout) {
     std::map<SessionId, std::int64_t> expiry_ms;
     for (const auto& [at_ms, ids] : sessions.by_expiry_ms) {
         for (const auto id : ids) expiry_ms[id] = at_ms;
@@ -128,7 +127,7 @@ ConnectionsByExpiry by_expiry(const core::SessionsStatus& sessions,
 }  // namespace
 
 std::optional<std::size_t> word_argument_bytes(std::string_view word) {
-    if (!is_own_word(word) && !std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
+    if (!is_own_word(word) && !std::ranges::binary_search(config::kFourLetterWords, word)) return std::nullopt;
     return word == "stmk" ? kMaskBytes : 0;
 }
 
@@ -151,7 +150,7 @@ std::string isro_text(const core::Status& status) {
     return status.serving ? "rw" : "null";
 }
 
-std::string admn_text(const AdminConfig& admin, std::uint16_t port, bool serving) {
+std::string admn_text(const config::AdminConfig& admin, std::uint16_t port, bool serving) {
     if (port == 0) return "Protocols: none\n";
     const auto* const secure = admin.plain_too ? "http https" : "https";
     return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\nServing: {}\n", admin.tls ? secure : "http", port,
@@ -210,7 +209,7 @@ std::string mntr_text(const core::Status& status, const ServerStats& stats) {
     return text.release();
 }
 
-std::string conf_text(const Config& config, const ServerStats& stats) {
+std::string conf_text(const config::Config& config, const ServerStats& stats) {
     Text text;
     const int secure_port = config.secure_port ? *config.secure_port : -1;
     text.add("clientPort={}\nsecureClientPort={}\n", config.client_port, secure_port)
@@ -256,7 +255,7 @@ std::string dump_begin_text(const core::SessionsStatus& sessions) {
 }
 
 std::string dump_end_text(const core::SessionsStatus& sessions, const std::vector<core::ConnectionStatus>& connections,
-                          milliseconds sessionless_timeout) {
+                          Millis sessionless_timeout) {
     const auto connection_sets = by_expiry(sessions, connections, sessionless_timeout);
     Text text;
     text.add("Connections dump:\nConnections Sets ({})/({}):\n", connection_sets.size(), connections.size());

@@ -56,9 +56,9 @@ struct ConnectionsText {
 [[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
 [[nodiscard]] std::string mntr_text(const core::Status& status, const ServerStats& stats);
 /// zabd's own four-letter word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
-[[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port, bool serving);
+[[nodiscard]] std::string admn_text(const config::AdminConfig& admin, std::uint16_t port, bool serving);
 [[nodiscard]] std::string isro_text(const core::Status& status);
-[[nodiscard]] std::string conf_text(const Config& config, const ServerStats& stats);
+[[nodiscard]] std::string conf_text(const config::Config& config, const ServerStats& stats);
 [[nodiscard]] std::string envi_text(const Environment& environment);
 [[nodiscard]] std::string dirs_text(const ServerStats& stats);
 /// dump has three parts: this, the ephemerals as by_session_text(), and dump_end_text().
@@ -66,7 +66,7 @@ struct ConnectionsText {
 /// `sessionless_timeout`: how long a connection may stay open without a session.
 [[nodiscard]] std::string dump_end_text(const core::SessionsStatus& sessions,
                                         const std::vector<core::ConnectionStatus>& connections,
-                                        milliseconds sessionless_timeout);
+                                        Millis sessionless_timeout);
 [[nodiscard]] std::string wchs_text(const znode::Watches::DataCounts& watches);
 /// A slice of wchc, or of dump, whose headings end with a colon. `last`: the session of the previous slice's last
 /// entry, and then of this one's.

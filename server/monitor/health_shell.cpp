@@ -80,30 +80,33 @@ void warn_of_members(HealthWarnings& warnings, std::string text) {
     if (!text.empty()) warnings.push_back({wire::WarningKind::kMembers, std::move(text)});
 }
 
-void warn_of_plaintext(HealthWarnings& warnings, const Config& config, const ServerStats& stats) {
+void warn_of_plaintext(HealthWarnings& warnings, const config::Config& config, const ServerStats& stats) {
     if (!config.ensemble || !config.serves_only_tls()) return;
-    if (withholds_plain_port(config)) warn_of_members(warnings, kWithheldPortWarning);
+    if (config::withholds_plain_port(config)) warn_of_members(warnings, config::kWithheldPortWarning);
     auto others = wire::readable_server_lines(config.ensemble->config_text);
     others.servers.erase(config.ensemble->self);
-    warn_of_members(warnings, plaintext_members_warning(others, stats.plaintext_members));
+    warn_of_members(warnings, config::plaintext_members_warning(others, stats.plaintext_members));
 }
 
 /// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
-void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Result<Config>& config,
+void warn_of_member_files(HealthWarnings& warnings, const config::Config& running, const Result<config::Config>& config,
                           const std::string& objection) try {
     if (!running.ensemble || !running.core.zab.reconfig_enabled) return;
     const auto members = wire::readable_server_lines(running.ensemble->config_text);
     if (members.version == Zxid{} || !members.servers.contains(running.ensemble->self)) return;
     if (const auto& file = running.wanted_members_file; !file.empty())
-        return warn_of_members(warnings, wanted_file_warning(members, read_wanted_members(file), objection));
+        return warn_of_members(warnings,
+                               config::wanted_file_warning(members, config::read_wanted_members(file), objection));
     if (!config || !config->ensemble) return;  // the check of a restart reports that
     const auto lines = wire::readable_server_lines(config->ensemble->config_text);
-    if (lines.version <= members.version) warn_of_members(warnings, overruled_lines_warning(members, lines));
+    if (lines.version <= members.version) warn_of_members(warnings, config::overruled_lines_warning(members, lines));
 } catch (const std::exception& exception) {
     log_debug("cannot compare the server lines: {}", exception.what());
 }
 
-Result<Config> reread_safely(const Reread& reread) try { return reread(); } catch (const std::exception& exception) {
+Result<config::Config> reread_safely(const config::Reread& reread) try {
+    return reread();
+} catch (const std::exception& exception) {
     return failure(ErrorKind::kIo, exception.what());
 }
 
@@ -112,7 +115,7 @@ Result<Config> reread_safely(const Reread& reread) try { return reread(); } catc
 void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max) {
     for (auto* check : {&data_space_, &log_space_, &restart_}) check->collect();
     if (restart_check_) begin_checks(stats, age_max);
-    record.plaintext_too = config_.serves_tls() && exposes_plain_port(config_);
+    record.plaintext_too = config_.serves_tls() && config::exposes_plain_port(config_);
     record.declared_members = !config_.wanted_members_file.empty();
 
     auto& warnings = record.warnings;

@@ -27,16 +27,16 @@ class HealthShell {
 public:
     /// Whether a new process would start and work with this configuration. Called on another thread, and must not
     /// throw.
-    using RestartCheck = std::function<Result<void>(const Config&)>;
+    using RestartCheck = std::function<Result<void>(const config::Config&)>;
     /// Ports that are configured but not listening.
     struct ClosedPorts {
         bool for_clients = false;
         bool for_members = false;
     };
 
-    explicit HealthShell(const Config& config) : config_(config) {}
+    explicit HealthShell(const config::Config& config) : config_(config) {}
 
-    void set_restart_check(RestartCheck check, Reread reread) {
+    void set_restart_check(RestartCheck check, config::Reread reread) {
         restart_check_ = std::move(check);
         reread_ = std::move(reread);
     }
@@ -64,9 +64,9 @@ private:
     void begin_checks(const ServerStats& stats, Millis age_max);
     void add_file_warnings(wire::HealthRecord& record) const;
 
-    const Config& config_;
+    const config::Config& config_;
     RestartCheck restart_check_;
-    Reread reread_;
+    config::Reread reread_;
     Check data_space_;
     Check log_space_;
     Check restart_;

@@ -12,13 +12,13 @@ namespace zabd::server {
 namespace {
 
 constexpr std::uint64_t kTraceMask = 306;  // ZooKeeper's default
-constexpr milliseconds kFileCheckAgeMax{1000};
-constexpr milliseconds kFileCheckWaitMax{100};  // the disk may hang
-constexpr milliseconds kFileCheckPoll{2};
+constexpr Millis kFileCheckAgeMax{1000};
+constexpr Millis kFileCheckWaitMax{100};  // the disk may hang
+constexpr Millis kFileCheckPoll{2};
 constexpr std::size_t kShownConfigBytesMax = 16 << 10;  // zabctl reads 32 KiB of an answer
 
 /// The text of /zookeeper/config, if whoever can send a word could also read it with a session.
-std::string public_configuration(const core::Inspector& core, const Config& config) {
+std::string public_configuration(const core::Inspector& core, const config::Config& config) {
     if (!config.ensemble || !config.core.authentication.enforced_schemes.empty()) return {};
     if (!core.status().serving || !core.is_consistent() || core.residence() != core::Residence::kInMemory) return {};
     const auto [error, node] = core.node("/zookeeper/config", {});
@@ -42,7 +42,7 @@ constexpr std::size_t kPathBytesPerSlice = 256 << 10;
 constexpr std::size_t kConnectionsPerSlice = 500;
 constexpr std::size_t kUnsentBytesMax = 512 << 10;
 
-Listing dump_listing(milliseconds sessionless_timeout) {
+Listing dump_listing(Millis sessionless_timeout) {
     return [sessionless_timeout, begun = false, next = std::optional(core::kFirstEphemeral), last = SessionId::kNone](
                const core::Inspector& core, std::string& text) mutable {
         if (!std::exchange(begun, true)) text += dump_begin_text(core.sessions());
@@ -97,7 +97,8 @@ Listing connection_listing(ConnectionsText form) {
 }
 
 /// Empty: the word has a short answer.
-Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server, const Config& config) {
+Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server,
+                    const config::Config& config) {
     if (const auto status = server.core().inspect().status(); status.connections > kConnectionsPerSlice) {
         if (word == "cons") return connection_listing(cons_text(asker));
         if (word == "stat") return connection_listing(stat_text(status, server.stats(), asker));
@@ -114,7 +115,7 @@ bool serves_current_data(const core::Inspector& core) {
 
 }  // namespace
 
-WordHandler::WordHandler(const Config& config, const QueryContext& server, ResetStatistics reset)
+WordHandler::WordHandler(const config::Config& config, const QueryContext& server, ResetStatistics reset)
     : config_(config), server_(server), reset_(std::move(reset)), trace_mask_(kTraceMask) {}
 
 std::optional<std::size_t> WordHandler::argument_bytes(std::string_view word) const {
@@ -186,10 +187,10 @@ void HealthAnswers::send_when_checked(std::chrono::steady_clock::time_point dead
 
 void Listings::add(ConnectionId connection, Listing listing) {
     open_.emplace_back(connection, std::move(listing));
-    schedule_slice(milliseconds{0});
+    schedule_slice(Millis{0});
 }
 
-void Listings::schedule_slice(milliseconds pause) {
+void Listings::schedule_slice(Millis pause) {
     timer_.expires_after(pause);
     timer_.async_wait([this](const boost::system::error_code& cancelled) {
         if (!cancelled) send_slice();
@@ -202,7 +203,7 @@ void Listings::send_slice() {
     const auto next =
         std::ranges::find_if(open_, [&](const auto& one) { return server_.queued_bytes(one.first) < kUnsentBytesMax; });
     if (next == open_.end() || !core_->inspect().is_consistent() || core_.send_buffers().free_bytes() < kUnsentBytesMax)
-        return schedule_slice(milliseconds{5});
+        return schedule_slice(Millis{5});
     auto [connection, listing] = std::move(*next);
     open_.erase(next);
     core_.turns().on_batch_begin(std::chrono::steady_clock::now());  // a slice is a turn of its own
@@ -210,7 +211,7 @@ void Listings::send_slice() {
     const bool more = listing(core_->inspect(), text);
     server_.send(connection, text);
     more ? void(open_.emplace_back(connection, std::move(listing))) : server_.close_after_send(connection);
-    schedule_slice(milliseconds{0});
+    schedule_slice(Millis{0});
 }
 
 }  // namespace zabd::server

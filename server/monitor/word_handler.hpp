@@ -40,7 +40,7 @@ public:
     void add(ConnectionId connection, Listing listing);
 
 private:
-    void schedule_slice(milliseconds pause);
+    void schedule_slice(Millis pause);
     void send_slice();
 
     CoreDriver& core_;
@@ -53,7 +53,7 @@ class WordHandler {
 public:
     using ResetStatistics = std::function<void(bool connections_only)>;
     /// All outlive this.
-    WordHandler(const Config& config, const QueryContext& server, ResetStatistics reset);
+    WordHandler(const config::Config& config, const QueryContext& server, ResetStatistics reset);
 
     void set_admin_port(std::uint16_t port) { admin_port_ = port; }
 
@@ -68,7 +68,7 @@ public:
     [[nodiscard]] std::string answer(ConnectionId asker, std::string_view word, std::string_view argument);
 
 private:
-    const Config& config_;
+    const config::Config& config_;
     const QueryContext& server_;
     ResetStatistics reset_;
     std::uint16_t admin_port_ = 0;

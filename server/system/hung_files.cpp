@@ -65,7 +65,7 @@ void log_hang_changes(std::set<std::filesystem::path>& logged, HungCalls hung) {
 
 }  // namespace
 
-std::string key_of_file(const Config& config, const std::filesystem::path& file) {
+std::string key_of_file(const config::Config& config, const std::filesystem::path& file) {
     const auto whole = normal_text(file);
     std::string key = "a file of its configuration";
     std::size_t longest = 0;
@@ -86,7 +86,7 @@ std::string key_of_file(const Config& config, const std::filesystem::path& file)
     return key;
 }
 
-std::vector<std::string> hang_warnings(const Config& config) {
+std::vector<std::string> hang_warnings(const config::Config& config) {
     std::vector<std::string> warnings;
     std::set<std::string> keys;
     for (const auto& call : FileCall::hung()) {
@@ -118,7 +118,7 @@ HangWatch HangWatch::of_command() {
     return {is_stuck, kCommandPatience};
 }
 
-HangWatch HangWatch::of_server(const Config& config, std::function<bool()> stop_requested) {
+HangWatch HangWatch::of_server(const config::Config& config, std::function<bool()> stop_requested) {
     const auto holds_up = [&config, thread = std::this_thread::get_id()](const FileCall::Hung& call) {
         const auto key = key_of_file(config, call.path);
         return call.thread == thread || key == "dataDir" || key == "dataLogDir";

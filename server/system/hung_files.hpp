@@ -15,10 +15,10 @@
 namespace zabd::server {
 
 /// The key of zoo.cfg that names this file, or the nearest directory above it. Accesses no file.
-[[nodiscard]] std::string key_of_file(const Config& config, const std::filesystem::path& file);
+[[nodiscard]] std::string key_of_file(const config::Config& config, const std::filesystem::path& file);
 
 /// One for each key whose files hang now. They name no path, so anybody may read them. Thread-safe.
-[[nodiscard]] std::vector<std::string> hang_warnings(const Config& config);
+[[nodiscard]] std::vector<std::string> hang_warnings(const config::Config& config);
 
 /// While it exists, a thread logs each file that begins or ceases to hang. If the process stays stuck for some
 /// seconds, that thread ends it as in a crash, with the exit code 1.
@@ -30,7 +30,7 @@ public:
     [[nodiscard]] static HangWatch of_command();
     /// For a server: it is stuck if it is told to stop while its data or the present thread hang. `config` must outlive
     /// the watch. `stop_requested` must be thread-safe.
-    [[nodiscard]] static HangWatch of_server(const Config& config, std::function<bool()> stop_requested);
+    [[nodiscard]] static HangWatch of_server(const config::Config& config, std::function<bool()> stop_requested);
 
 private:
     /// Whether the process has nothing left to do but to wait for a file. Runs on the watch's thread.

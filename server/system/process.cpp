@@ -118,8 +118,8 @@ std::uint64_t available_bytes() {
     return kNoLimit;
 }
 
-MemoryLimit memory_limit() {
-    MemoryLimit lowest{kNoLimit / 2, "none"};
+config::MemoryLimit memory_limit() {
+    config::MemoryLimit lowest{kNoLimit / 2, "none"};
     const auto consider = [&](std::uint64_t bytes, const char* source) {
         if (bytes < lowest.bytes) lowest = {bytes, source};
     };

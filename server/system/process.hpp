@@ -19,7 +19,7 @@ void raise_descriptor_limit();
 /// The lowest limit of the process's cgroups and their ancestors, by the files in proc and sys below `root`.
 [[nodiscard]] std::uint64_t cgroup_memory_limit(const std::filesystem::path& root);
 /// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
-[[nodiscard]] MemoryLimit memory_limit();
+[[nodiscard]] config::MemoryLimit memory_limit();
 /// The lowest CPU quota of these cgroups, in CPUs and rounded up.
 [[nodiscard]] std::uint64_t cgroup_cpu_limit(const std::filesystem::path& root);
 /// How many CPUs the affinity mask and the cgroups allow; at least 1.

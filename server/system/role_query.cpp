@@ -18,8 +18,8 @@ constexpr std::chrono::seconds kRoleWaitMax{5};
 
 }  // namespace
 
-std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const Config& config,
-                                                   const std::vector<PortProblem>& problems,
+std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const config::Config& config,
+                                                   const std::vector<config::PortProblem>& problems,
                                                    std::function<Result<std::string>()> role,
                                                    std::function<PortNumbers()> ports) {
     std::string ids;
@@ -72,8 +72,8 @@ PortNumbers ask_ports(const std::filesystem::path& data_dir) {
     return ports;
 }
 
-std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
-                                             const std::vector<PortProblem>& problems) {
+std::optional<config::PortProblem> first_new_problem(const std::filesystem::path& data_dir,
+                                                     const std::vector<config::PortProblem>& problems) {
     if (problems.empty()) return std::nullopt;
     auto link = LocalLink::connect(kRoleSocket, data_dir);
     if (!link) return std::nullopt;

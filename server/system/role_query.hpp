@@ -26,8 +26,9 @@ using PortNumbers = std::set<std::uint16_t>;
 
 /// `role` fails with the reason while the server does not serve. nullptr: there is no socket, and a warning says so.
 /// `config` must outlive the listener.
-[[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const Config& config,
-                                                                 const std::vector<PortProblem>& problems,
+[[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io,
+                                                                 const config::Config& config,
+                                                                 const std::vector<config::PortProblem>& problems,
                                                                  std::function<Result<std::string>()> role,
                                                                  std::function<PortNumbers()> ports);
 
@@ -37,7 +38,7 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir);
 [[nodiscard]] PortNumbers ask_ports(const std::filesystem::path& data_dir);
 /// For a hot restart: the first of `problems` that the running server has not started with. nullopt also if it does not
 /// say.
-[[nodiscard]] std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
-                                                           const std::vector<PortProblem>& problems);
+[[nodiscard]] std::optional<config::PortProblem> first_new_problem(const std::filesystem::path& data_dir,
+                                                                   const std::vector<config::PortProblem>& problems);
 
 }  // namespace zabd::server

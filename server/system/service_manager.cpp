@@ -35,7 +35,8 @@ std::string control_groups_of(const std::string& process) {
 
 }  // namespace
 
-ServiceManager::ServiceManager(const GetEnvironment& environment) : socket_(text_of(environment("NOTIFY_SOCKET"))) {
+ServiceManager::ServiceManager(const config::GetEnvironment& environment)
+    : socket_(text_of(environment("NOTIFY_SOCKET"))) {
     if (socket_.size() >= sizeof(sockaddr_un::sun_path)) socket_.clear();
     if (socket_.starts_with('@')) socket_.front() = '\0';  // an abstract socket: no file
     lacks_notify_socket_ = socket_.empty() && text_of(environment("SYSTEMD_EXEC_PID")) == std::to_string(::getpid());

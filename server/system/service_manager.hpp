@@ -22,7 +22,7 @@ public:
     /// Without a service manager: all calls do nothing.
     ServiceManager() = default;
     /// `environment` has NOTIFY_SOCKET, and WATCHDOG_USEC with WATCHDOG_PID if the manager expects ping_watchdog().
-    explicit ServiceManager(const GetEnvironment& environment);
+    explicit ServiceManager(const config::GetEnvironment& environment);
 
     /// This process serves clients. From now on it is the service's main process, whichever was it before.
     void ready() const;

@@ -14,7 +14,7 @@ using namespace zabd;
 
 constexpr const char* kName = "zoo.cfg";
 
-void check_usable(const server::Config& config) {
+void check_usable(const config::Config& config) {
     using std::chrono::milliseconds;
     ZABD_ASSERT(config.core.zab.tick >= milliseconds(1));
     ZABD_ASSERT(config.core.sessions.timeout_min >= milliseconds(1));
@@ -39,7 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (properties) {
         for (const auto& property : *properties) ZABD_ASSERT(property.line >= 1);
     }
-    const auto config = server::parse_config(text, kName);
+    const auto config = config::parse_config(text, kName);
     if (config) {
         ZABD_ASSERT(properties.has_value());
         check_usable(*config);

@@ -9,7 +9,7 @@
 
 namespace {
 
-using namespace zabd::admin::http;
+using namespace zabd::http;
 using State = Parser::State;
 
 constexpr Parser::Limits kLimits{.head_bytes_max = 256, .body_bytes_max = 64};

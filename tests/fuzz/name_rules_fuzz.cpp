@@ -9,7 +9,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace zabd;
     const std::string text(reinterpret_cast<const char*>(data), size);
-    if (const auto rules = server::parse_name_rules(text)) {
+    if (const auto rules = config::parse_name_rules(text)) {
         const auto name = (*rules)({.name = "ann", .host = "web", .realm = "HERE"}, true);
         ZABD_ASSERT(!name || !name->contains('@'));
     }

@@ -297,15 +297,12 @@ void check_words(const std::string& path, const std::string& text, Findings& fin
 
 /// A file's namespace is a part of its path: `zabd::ops::past` in ops/past, `zabd::tls` in net/tls.
 void check_namespace(const std::string& path, const std::string& text, Findings& findings) {
-    static const std::map<std::string, std::string> kOthers{
-        {"base", ""}, {"base/system", ""}, {"net/http", "::admin::http"}};
     constexpr std::string_view kEnd = "\n}  // namespace zabd";
     const auto end = text.rfind(kEnd);
     if (end == std::string::npos) return;
     const auto name = text.substr(end + kEnd.size(), text.find('\n', end + 1) - end - kEnd.size());
-    const auto other = kOthers.find(folder_of(path));
     const auto as_path = std::regex_replace(name, std::regex("::"), "/") + "/";
-    if (other != kOthers.end() ? name != other->second : name.empty() || !("/" + path).contains(as_path))
+    if (path.starts_with("base/") ? !name.empty() : name.empty() || !("/" + path).contains(as_path))
         findings.push_back(path + ": the namespace zabd" + name + " is not its folder's");
 }
 
@@ -429,7 +426,7 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"core/a.cpp", "\n\nrand();", "core/a.cpp:3: rand is not for a pure folder"},
         {"core/clients/a.cpp", "rand();", "core/clients/a.cpp:1: rand is not for a pure folder"},
         {"wire/a.hpp", "#include \"wire/a.hpp\"", "wire/a.hpp:1: wire/a.hpp closes a cycle"},
-        {"net/http/a.hpp", "\n}  // namespace zabd::admin::http\n", ""},
+        {"net/http/a.hpp", "\n}  // namespace zabd::http\n", ""},
         {"admin/a.hpp", "\n}  // namespace zabd::net\n", "admin/a.hpp: the namespace zabd::net is not its folder's"},
         {"net/a.hpp", "// Errors    none", ""},
         {"net/a.hpp", "// Leader    proposes", "net/a.hpp:1: Leader is none of the labels in CONTRIBUTING.md"},

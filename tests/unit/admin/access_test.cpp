@@ -19,14 +19,14 @@ constexpr auto kSuper = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";  // super:secret
 constexpr auto kOperatorToken = "an-operators-token";
 constexpr auto kReaderToken = "a-readers-token-----";
 
-server::Config open_config() {
-    server::Config config;
+config::Config open_config() {
+    config::Config config;
     config.admin.anonymous_readers = {"127.0.0.1"};
     return config;
 }
 
-server::Config guarded_config() {
-    server::Config config;
+config::Config guarded_config() {
+    config::Config config;
     config.admin.operators.tokens[0] = kOperatorToken;
     config.admin.readers.tokens[0] = kReaderToken;
     config.admin.operators.users = {kAnn};
@@ -88,7 +88,7 @@ TEST_CASE("a request has to be for this server", "[admin][access]") {
         {"", "", "evil.example", false},
     }));
     CAPTURE(c.address, c.hosts, c.host);
-    server::Config config;
+    config::Config config;
     config.admin.address = c.address;
     if (!c.hosts.empty()) config.admin.hosts = {c.hosts};
     const Access access{config};
@@ -98,10 +98,10 @@ TEST_CASE("a request has to be for this server", "[admin][access]") {
 }
 
 TEST_CASE("a member answers to the names in its own server line", "[admin][access]") {
-    server::Config config;
+    config::Config config;
     config.admin.address = "0.0.0.0";
     config.ensemble =
-        server::Ensemble{.self = ServerId{1},
+        config::Ensemble{.self = ServerId{1},
                          .servers = {{ServerId{1}, *wire::parse_server("zk1.inside:2888:3888;zk1.example:2181")},
                                      {ServerId{2}, *wire::parse_server("zk2.inside:2888:3888")}},
                          .membership = zab::Membership({ServerId{1}, ServerId{2}}),
@@ -177,7 +177,7 @@ TEST_CASE("metrics are closed by readers' credentials and by an address that oth
     const std::string address = GENERATE("127.0.0.1", "::1", "0.0.0.0", "");
     const unsigned given = GENERATE(range(0u, 32u));
     const bool readers = (given & 3u) != 0;
-    server::Config config;
+    config::Config config;
     config.admin.address = address;
     if ((given & 1u) != 0) config.admin.readers.tokens[0] = kReaderToken;
     if ((given & 2u) != 0) config.admin.readers.users = {kBen};

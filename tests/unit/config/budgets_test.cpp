@@ -10,9 +10,9 @@
 #include <map>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 
-TEST_CASE("the tree's share is at least that of 0.3.0, and leaves room for the rest", "[server][budgets]") {
+TEST_CASE("the tree's share is at least that of 0.3.0, and leaves room for the rest", "[config][budgets]") {
     const auto [limit, share] = GENERATE(table<std::uint64_t, std::uint64_t>(
         {{128, 32}, {256, 104}, {1024, 512}, {2048, 1088}, {4096, 2432}, {8192, 6016}, {65536, 57984}}));
     CAPTURE(limit);
@@ -27,7 +27,7 @@ TEST_CASE("the tree's share is at least that of 0.3.0, and leaves room for the r
     CHECK(account.pressure_percent() == 0);
 }
 
-TEST_CASE("queues shrink and writes slow down as memory is used up", "[server][budgets]") {
+TEST_CASE("queues shrink and writes slow down as memory is used up", "[config][budgets]") {
     MemoryAccount account(256 << 20);
     account.update({.held_bytes = 80 << 20, .connections = 1023});
     CHECK(account.left().free_bytes == 160 << 20);
@@ -44,7 +44,7 @@ TEST_CASE("queues shrink and writes slow down as memory is used up", "[server][b
     CHECK(account.pressure_percent() == 100);
 }
 
-TEST_CASE("fragmentation starts a compaction, sooner if memory is short, and not again in vain", "[server][budgets]") {
+TEST_CASE("fragmentation starts a compaction, sooner if memory is short, and not again in vain", "[config][budgets]") {
     MemoryAccount account(1024 << 20);
     const auto due = [&](std::uint64_t state_mib, std::uint64_t waste_mib) {
         account.update({(state_mib + waste_mib) << 20, state_mib << 20, waste_mib << 20});
@@ -60,7 +60,7 @@ TEST_CASE("fragmentation starts a compaction, sooner if memory is short, and not
     CHECK(due(800, 70));
 }
 
-TEST_CASE("every limit of a cgroup and its ancestors counts", "[server][budgets]") {
+TEST_CASE("every limit of a cgroup and its ancestors counts", "[config][budgets]") {
     const auto [groups, file, text] = GENERATE(table<std::string, std::string, std::string>({
         {"0::/a/b", "a/b/memory.high", "4096"},
         {"0::/a/b", "a/memory.max", "4096"},
@@ -79,7 +79,7 @@ TEST_CASE("every limit of a cgroup and its ancestors counts", "[server][budgets]
     CHECK(cgroup_memory_limit(root.path()) == 4096);
 }
 
-TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[server][budgets]") {
+TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[config][budgets]") {
     const auto [groups, cpus] = GENERATE(table<std::string, std::uint64_t>(
         {{"0::/a/b", 3}, {"0::/", UINT64_MAX}, {"3:cpu,cpuacct:/a", 1}, {"3:cpu,cpuacct:/", UINT64_MAX}}));
     const storage::TemporaryDirectory root;
@@ -97,7 +97,7 @@ TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[
     CHECK(cgroup_cpu_limit(root.path()) == cpus);
 }
 
-TEST_CASE("I/O threads follow the processors, unless the operator sets them", "[server][budgets]") {
+TEST_CASE("I/O threads follow the processors, unless the operator sets them", "[config][budgets]") {
     const auto [cpus, threads] = GENERATE(table<unsigned, std::size_t>({{1, 0}, {2, 0}, {4, 2}, {64, 6}}));
     Config config;
     CHECK(io_threads(config, cpus) == threads);
@@ -105,7 +105,7 @@ TEST_CASE("I/O threads follow the processors, unless the operator sets them", "[
     CHECK(io_threads(config, cpus) == 3);
 }
 
-TEST_CASE("what the operator has set wins over what was found", "[server][budgets]") {
+TEST_CASE("what the operator has set wins over what was found", "[config][budgets]") {
     Config config;
     config.memory_bytes_max = 256 << 20;
     config.checkpoint.bytes_max = 100 << 20;
@@ -114,7 +114,7 @@ TEST_CASE("what the operator has set wins over what was found", "[server][budget
     CHECK(budget.checkpoint.bytes_max == 100 << 20);
 }
 
-TEST_CASE("clients, HTTP and strangers together leave descriptors for the storage", "[server][budgets]") {
+TEST_CASE("clients, HTTP and strangers together leave descriptors for the storage", "[config][budgets]") {
     const auto limit = GENERATE(as<std::size_t>(), 256, 1024, 4096, 65536, 1 << 20);
     CAPTURE(limit);
     Config config;
@@ -131,7 +131,7 @@ TEST_CASE("clients, HTTP and strangers together leave descriptors for the storag
     CHECK(descriptor_budget(config, 100).overcommitted);
 }
 
-TEST_CASE("the io_uring instances of I/O threads come out of the clients' descriptors", "[server][budgets]") {
+TEST_CASE("the io_uring instances of I/O threads come out of the clients' descriptors", "[config][budgets]") {
     Config config;
     const auto all = descriptor_budget(config, 1024).clients;
     CHECK(descriptor_budget(config, 1024, 3).clients == all - 6);
@@ -139,7 +139,7 @@ TEST_CASE("the io_uring instances of I/O threads come out of the clients' descri
     CHECK(descriptor_budget(config, 1024, 3).clients == all);
 }
 
-TEST_CASE("the threads of TLS, SASL and lookups come out of the clients' descriptors", "[server][budgets]") {
+TEST_CASE("the threads of TLS, SASL and lookups come out of the clients' descriptors", "[config][budgets]") {
     Config config;
     const auto plain = descriptor_budget(config, 1024);
     config.secure_port = 2281;

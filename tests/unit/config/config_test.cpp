@@ -9,7 +9,7 @@
 #include <functional>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 using namespace std::chrono_literals;
 using Strings = std::vector<std::string>;
 
@@ -26,7 +26,7 @@ Config parsed(const std::string& more) {
 
 }  // namespace
 
-TEST_CASE("what a file does not say has ZooKeeper's default", "[server][config]") {
+TEST_CASE("what a file does not say has ZooKeeper's default", "[config]") {
     const auto config = parsed("");
     CHECK(config.data_dir == "/d");
     CHECK(config.log_dir == "/d");
@@ -46,7 +46,7 @@ TEST_CASE("what a file does not say has ZooKeeper's default", "[server][config]"
     CHECK(config.warnings.empty());
 }
 
-TEST_CASE("the embedded default listens on loopback only", "[server][config]") {
+TEST_CASE("the embedded default listens on loopback only", "[config]") {
     const Config config;
     CHECK(config.client_address == "127.0.0.1");
     CHECK(config.client_port == 2181);
@@ -56,7 +56,7 @@ TEST_CASE("the embedded default listens on loopback only", "[server][config]") {
     CHECK(config.core.sessions.timeout_max == 40'000ms);
 }
 
-TEST_CASE("keys that zabd acts on", "[server][config]") {
+TEST_CASE("keys that zabd acts on", "[config]") {
     struct Case {
         std::string line;
         std::function<bool(const Config&)> holds;
@@ -154,7 +154,7 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
     CHECK(config.warnings.empty());
 }
 
-TEST_CASE("bad values are errors that name file, line, key and value", "[server][config]") {
+TEST_CASE("bad values are errors that name file, line, key and value", "[config]") {
     struct Case {
         std::string line, error;
     };
@@ -207,7 +207,7 @@ TEST_CASE("bad values are errors that name file, line, key and value", "[server]
     CHECK(config.error().where == c.error);
 }
 
-TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
+TEST_CASE("what would be dangerous to ignore is an error", "[config]") {
     struct Case {
         std::string line, error;
     };
@@ -255,7 +255,7 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
     CHECK(config.error().where == c.error);
 }
 
-TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about by name", "[server][config]") {
+TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about by name", "[config]") {
     struct Case {
         std::string line, warning;
     };
@@ -305,12 +305,12 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
     CHECK(parsed(c.line).warnings == Strings{c.warning});
 }
 
-TEST_CASE("a secure port without a key store stays closed", "[server][config]") {
+TEST_CASE("a secure port without a key store stays closed", "[config]") {
     CHECK(parsed("secureClientPort=2281").closed_ports.at(0).text ==
           "zoo.cfg:3: secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and certificate");
 }
 
-TEST_CASE("values that ask for what zabd does anyway pass without a word", "[server][config]") {
+TEST_CASE("values that ask for what zabd does anyway pass without a word", "[config]") {
     const auto line = GENERATE(values<std::string>({
         "forceSync=yes",
         "skipACL=no",
@@ -330,7 +330,7 @@ TEST_CASE("values that ask for what zabd does anyway pass without a word", "[ser
     CHECK(parsed(line).warnings.empty());
 }
 
-TEST_CASE("a file needs a data directory and a client port", "[server][config]") {
+TEST_CASE("a file needs a data directory and a client port", "[config]") {
     CHECK(parse_config("clientPort=1", "zoo.cfg").error().where ==
           "zoo.cfg: dataDir is missing. Set the directory for the data, such as dataDir=/var/lib/zabd");
     CHECK(parse_config("dataDir=/d", "zoo.cfg").error().where ==
@@ -341,13 +341,13 @@ TEST_CASE("a file needs a data directory and a client port", "[server][config]")
     CHECK(parse_config("dataDir=/d\nserver.1=a:1:2:participant;0.0.0.0:2184", "zoo.cfg")->client_port == 2184);
 }
 
-TEST_CASE("what was warned about before an error is told as well", "[server][config]") {
+TEST_CASE("what was warned about before an error is told as well", "[config]") {
     const auto [config, warnings, reread] = parse_with_flags("dataDir=/d\nclinetPort=2181\n", "zoo.cfg", {}, {});
     CHECK_FALSE(config);
     CHECK(warnings == Strings{"zoo.cfg:2: clinetPort is not a known key and has no effect. Did you mean clientPort?"});
 }
 
-TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[server][config]") {
+TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[config]") {
     const std::vector<JvmFlag> flags{
         {"-Xmx1g", "java.env:1"},
         {"-Dx.password=hush", "java.env:1"},
@@ -377,7 +377,7 @@ TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[server][con
     CHECK(refused.config.error().where == "java.env:1: -Dzookeeper.maxCnxns=x is not a number");
 }
 
-TEST_CASE("a file is read from disk, or told why not", "[server][config]") {
+TEST_CASE("a file is read from disk, or told why not", "[config]") {
     const auto file = std::filesystem::temp_directory_path() / "zabd-config-test.cfg";
     std::ofstream{file} << kLeast;
     const auto config = read_config(file);
@@ -392,7 +392,7 @@ TEST_CASE("a file is read from disk, or told why not", "[server][config]") {
     CHECK_FALSE(read_config(std::filesystem::temp_directory_path()));
 }
 
-TEST_CASE("no key is in the table twice, and each has an effect or a reason", "[server][config]") {
+TEST_CASE("no key is in the table twice, and each has an effect or a reason", "[config]") {
     std::set<std::string_view> names;
     for (const auto& key : config_keys().rows()) {
         CAPTURE(key.name);

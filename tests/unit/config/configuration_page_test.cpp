@@ -16,7 +16,7 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 
 namespace {
 
@@ -69,7 +69,7 @@ std::string table_on_page(std::span<const ConfigKey> keys) {
 
 }  // namespace
 
-TEST_CASE("docs/reference/keys.md has the table that the keys generate", "[server][config]") {
+TEST_CASE("docs/reference/keys.md has the table that the keys generate", "[config]") {
     const auto file = source_root() + "/docs/reference/keys.md";
     const std::string_view head = "| key | default | meaning |\n| --- | --- | --- |\n";
     std::ostringstream text;
@@ -89,7 +89,7 @@ TEST_CASE("docs/reference/keys.md has the table that the keys generate", "[serve
     CHECK(page.substr(begin, size) == table);
 }
 
-TEST_CASE("docs/reference/keys.md has the defaults that count", "[server][config]") {
+TEST_CASE("docs/reference/keys.md has the defaults that count", "[config]") {
     auto draft = draft_with_defaults();
     const auto keys = keys_of(draft);
     for (const auto& setting : draft.config.settings) {
@@ -101,7 +101,7 @@ TEST_CASE("docs/reference/keys.md has the defaults that count", "[server][config
     }
 }
 
-TEST_CASE("exactly the keys that act are shown among the settings", "[server][config]") {
+TEST_CASE("exactly the keys that act are shown among the settings", "[config]") {
     GivenValues given;
     for (const auto& key : config_keys().rows())
         if (key.has_effect()) given[std::string(key.name)] = {};

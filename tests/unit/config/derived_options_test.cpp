@@ -3,10 +3,10 @@
 #include "tests/catch.hpp"
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 using namespace std::chrono_literals;
 
-TEST_CASE("a server without an ensemble is a voter alone", "[server][core_options]") {
+TEST_CASE("a server without an ensemble is a voter alone", "[config][core_options]") {
     const auto options = core_options(Config{}, WallTime{5});
     CHECK(options.zab.self == ServerId{1});
     CHECK(options.zab.membership.voters() == std::set<ServerId>{ServerId{1}});
@@ -14,7 +14,7 @@ TEST_CASE("a server without an ensemble is a voter alone", "[server][core_option
     CHECK(options.zab.config_text.empty());
 }
 
-TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
+TEST_CASE("a member's core knows the ensemble", "[config][core_options]") {
     Config config;
     config.core.hold_max = 77ms;
     config.core.zab.serves_read_only = true;
@@ -38,7 +38,7 @@ TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
     CHECK(options.zab.counter_max == 99);
 }
 
-TEST_CASE("a peer's packet may carry the longest transaction", "[server][core_options]") {
+TEST_CASE("a peer's packet may carry the longest transaction", "[config][core_options]") {
     Config config;
     config.net.frame_bytes_max = 8 << 20;
     config.txn_bytes_extra = 8 << 20;

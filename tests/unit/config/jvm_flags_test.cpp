@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-using namespace zabd::server;
+using namespace zabd::config;
 using Strings = std::vector<std::string>;
 
 namespace {
@@ -61,9 +61,9 @@ std::string with_prefixes(std::string script) {
 
 }  // namespace
 
-TEST_CASE("an installation without flags has none", "[server][jvm_flags]") { CHECK(Installation().flags().empty()); }
+TEST_CASE("an installation without flags has none", "[config][jvm_flags]") { CHECK(Installation().flags().empty()); }
 
-TEST_CASE("flags stand in scripts as people write them", "[server][jvm_flags]") {
+TEST_CASE("flags stand in scripts as people write them", "[config][jvm_flags]") {
     struct Case {
         std::string script;
         Strings flags;
@@ -81,7 +81,7 @@ TEST_CASE("flags stand in scripts as people write them", "[server][jvm_flags]") 
     CHECK(installation.flags() == c.flags);
 }
 
-TEST_CASE("the flags are what bash makes of a script", "[server][jvm_flags]") {
+TEST_CASE("the flags are what bash makes of a script", "[config][jvm_flags]") {
     const auto [script, flags] = GENERATE(table<std::string, Strings>({
         {"LOGIN='ZKa=1 ZKb=2'\nexport SERVER_JVMFLAGS=\"$SERVER_JVMFLAGS $LOGIN\"", {"a=1", "b=2"}},
         {"D=/etc; F=${D}/k\nJVMFLAGS=ZKa=$F.p12; D=/other", {"a=/etc/k.p12"}},
@@ -138,7 +138,7 @@ TEST_CASE("the flags are what bash makes of a script", "[server][jvm_flags]") {
     CHECK(installation.zookeepers_flags(Scripts::kRun) == flags);
 }
 
-TEST_CASE("a script whose flags may be missing is an error, also if bash would go on", "[server][jvm_flags]") {
+TEST_CASE("a script whose flags may be missing is an error, also if bash would go on", "[config][jvm_flags]") {
     const auto [script, error] = GENERATE(table<std::string, std::string>({
         {"JVMFLAGS=\"-Da", "unexpected EOF"},
         {"if true; then X=1", "syntax error"},
@@ -171,7 +171,7 @@ TEST_CASE("a script whose flags may be missing is an error, also if bash would g
     }
 }
 
-TEST_CASE("a failed command in a subshell is an error, unless the scripts were asked for", "[server][jvm_flags]") {
+TEST_CASE("a failed command in a subshell is an error, unless the scripts were asked for", "[config][jvm_flags]") {
     const std::string line = GENERATE("LOGIN=$(false)", "export LOGIN=\"`false`\"", ". <(false) 2>/dev/null");
     Installation installation;
     installation.write("java.env", with_prefixes("\n" + line + "\nJVMFLAGS=\"ZKa=1 $LOGIN\""));
@@ -179,7 +179,7 @@ TEST_CASE("a failed command in a subshell is an error, unless the scripts were a
     CHECK(installation.zookeepers_flags(Scripts::kRun) == Strings{"a=1"});
 }
 
-TEST_CASE("a script that others can change runs only if it is asked for", "[server][jvm_flags]") {
+TEST_CASE("a script that others can change runs only if it is asked for", "[config][jvm_flags]") {
     const std::string open = GENERATE("", "elsewhere", "elsewhere/flags");
     const auto others = GENERATE(std::filesystem::perms::group_write, std::filesystem::perms::others_write);
     Installation installation;
@@ -198,7 +198,7 @@ TEST_CASE("a script that others can change runs only if it is asked for", "[serv
     CHECK(installation.zookeepers_flags(Scripts::kRun) == Strings{"a=1"});
 }
 
-TEST_CASE("a directory that others can write is harmless if it is sticky, or has no script", "[server][jvm_flags]") {
+TEST_CASE("a directory that others can write is harmless if it is sticky, or has no script", "[config][jvm_flags]") {
     Installation installation;
     std::filesystem::permissions(installation.directory.path(), std::filesystem::perms::all);
     installation.write("java.env", "");
@@ -208,7 +208,7 @@ TEST_CASE("a directory that others can write is harmless if it is sticky, or has
     CHECK(installation.flags() == Strings{"JVMFLAGS -Da"});
 }
 
-TEST_CASE("after the image's shell has run its scripts, only Debian's is left", "[server][jvm_flags]") {
+TEST_CASE("after the image's shell has run its scripts, only Debian's is left", "[config][jvm_flags]") {
     Installation installation;
     installation.environment = {{"ZABD_SCRIPTS_ARE_SOURCED", "true"}};
     std::filesystem::permissions(installation.directory.path(), std::filesystem::perms(0775));
@@ -217,13 +217,13 @@ TEST_CASE("after the image's shell has run its scripts, only Debian's is left", 
     CHECK(installation.flags() == Strings{"JAVA_OPTS -Db"});
 }
 
-TEST_CASE("a link to a missing script is an error", "[server][jvm_flags]") {
+TEST_CASE("a link to a missing script is an error", "[config][jvm_flags]") {
     Installation installation;
     std::filesystem::create_symlink("/no/such.env", installation.directory.path() / "zookeeper-env.sh");
     CHECK(installation.flags().at(0).contains("zookeeper-env.sh is a link to a file that does not exist"));
 }
 
-TEST_CASE("bash gets only so much time", "[server][jvm_flags]") {
+TEST_CASE("bash gets only so much time", "[config][jvm_flags]") {
     Installation installation;
     installation.write("java.env", "kill -STOP $$");
     const std::array scripts{installation.directory.path() / "java.env"};
@@ -232,7 +232,7 @@ TEST_CASE("bash gets only so much time", "[server][jvm_flags]") {
     CHECK(run.error().where.ends_with("java.env has not ended within 10 ms"));
 }
 
-TEST_CASE("a link to zoo.cfg does not leave its flags behind", "[server][jvm_flags]") {
+TEST_CASE("a link to zoo.cfg does not leave its flags behind", "[config][jvm_flags]") {
     Installation site, service;
     site.write("zoo.cfg", "");
     std::filesystem::create_symlink(site.directory.path() / "zoo.cfg", service.directory.path() / "zoo.cfg");
@@ -247,7 +247,7 @@ TEST_CASE("a link to zoo.cfg does not leave its flags behind", "[server][jvm_fla
     CHECK(service.zookeepers_flags() == Strings{"a=1"});
 }
 
-TEST_CASE("the environment comes before the scripts, which may go on with it", "[server][jvm_flags]") {
+TEST_CASE("the environment comes before the scripts, which may go on with it", "[config][jvm_flags]") {
     Installation installation;
     installation.environment = {{"SERVER_JVMFLAGS", "-Da -Db"}, {"JVMFLAGS", "-Dc"}, {"JAVA_OPTS", "-Dd"}};
     CHECK(installation.flags() == Strings{"SERVER_JVMFLAGS -Da", "SERVER_JVMFLAGS -Db", "JVMFLAGS -Dc"});
@@ -259,7 +259,7 @@ TEST_CASE("the environment comes before the scripts, which may go on with it", "
     CHECK(flags == Strings{"SERVER_JVMFLAGS -De", "SERVER_JVMFLAGS -Da", "SERVER_JVMFLAGS -Db", "JAVA_OPTS -Df"});
 }
 
-TEST_CASE("the variables of Kafka, Pulsar and the JVM count, and a $ in them is text", "[server][jvm_flags]") {
+TEST_CASE("the variables of Kafka, Pulsar and the JVM count, and a $ in them is text", "[config][jvm_flags]") {
     const std::string name = GENERATE("KAFKA_OPTS", "KAFKA_JMX_OPTS", "EXTRA_ARGS", "PULSAR_EXTRA_OPTS",
                                       "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
     Installation installation;

@@ -3,9 +3,9 @@
 #include "tests/catch.hpp"
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 
-TEST_CASE("the most specific row is found for a key", "[server][config]") {
+TEST_CASE("the most specific row is found for a key", "[config]") {
     KeyTable keys;
     keys.ignore("meaning", "reason", "a.* a.b.* a.b.c");
     CHECK(keys.find("a.x")->name == "a.*");
@@ -14,7 +14,7 @@ TEST_CASE("the most specific row is found for a key", "[server][config]") {
     CHECK(keys.find("a.") == nullptr);
 }
 
-TEST_CASE("a key has the traits of all rows and marks that match it", "[server][config]") {
+TEST_CASE("a key has the traits of all rows and marks that match it", "[config]") {
     bool field = false;
     KeyTable keys;
     keys.add("a.b", as_flag(field), "meaning", {.restricts = true});
@@ -26,7 +26,7 @@ TEST_CASE("a key has the traits of all rows and marks that match it", "[server][
     CHECK(keys.find("a.c") == nullptr);
 }
 
-TEST_CASE("a key is suggested for a name that is at most two edits away", "[server][config]") {
+TEST_CASE("a key is suggested for a name that is at most two edits away", "[config]") {
     KeyTable keys;
     CHECK(keys.similar_to("tiktime").empty());
     keys.ignore("meaning", "reason", "dataDir tickTime");

@@ -3,9 +3,9 @@
 #include "tests/catch.hpp"
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 
-TEST_CASE("a number is checked and shown in the unit of its key", "[server][config]") {
+TEST_CASE("a number is checked and shown in the unit of its key", "[config]") {
     std::uint64_t bytes = 0;
     const auto value = as_number(bytes, {.min = 2, .max = 9, .unit = "MiB", .or_zero = true, .lowered_to = 8});
     CHECK(value.parse({"x"}).text == "is not a number of MiB");
@@ -16,7 +16,7 @@ TEST_CASE("a number is checked and shown in the unit of its key", "[server][conf
     CHECK(value.show() == "8");
 }
 
-TEST_CASE("an empty Java property keeps its default and does not count as set", "[server][config]") {
+TEST_CASE("an empty Java property keeps its default and does not count as set", "[config]") {
     std::chrono::milliseconds time{5};
     bool is_set = false;
     const auto value = as_millis(time, {.property = true}).noted_in(is_set);
@@ -28,7 +28,7 @@ TEST_CASE("an empty Java property keeps its default and does not count as set", 
     CHECK(is_set);
 }
 
-TEST_CASE("a secret value is hidden, also if it fails its check", "[server][config]") {
+TEST_CASE("a secret value is hidden, also if it fails its check", "[config]") {
     std::string digest;
     const auto value = as_digest(digest);
     CHECK(value.show().empty());

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 namespace {
 
 const std::string kListenerStores = "ssl.keyStore.location=/key\nssl.trustStore.location=/trust\n";
@@ -40,7 +40,7 @@ std::string ports_to_open(const Config& config) {
 
 }  // namespace
 
-TEST_CASE("only the ports that a configuration asks for are opened", "[server][listeners]") {
+TEST_CASE("only the ports that a configuration asks for are opened", "[config][listeners]") {
     struct Case {
         std::string line, keys, ports;
         std::size_t closed = 0;
@@ -64,7 +64,7 @@ TEST_CASE("only the ports that a configuration asks for are opened", "[server][l
     CHECK(config.closed_ports.size() == c.closed);
 }
 
-TEST_CASE("the client ports follow the line", "[server][listeners]") {
+TEST_CASE("the client ports follow the line", "[config][listeners]") {
     struct Case {
         std::string before, keys, after, ports;
     };
@@ -82,7 +82,7 @@ TEST_CASE("the client ports follow the line", "[server][listeners]") {
     CHECK(ports_to_open(config) == c.ports);
 }
 
-TEST_CASE("a collision is refused in a file and in a reconfig, and survived after one", "[server][listeners]") {
+TEST_CASE("a collision is refused in a file and in a reconfig, and survived after one", "[config][listeners]") {
     struct Case {
         std::string line, keys, why;
     };
@@ -106,11 +106,11 @@ TEST_CASE("a collision is refused in a file and in a reconfig, and survived afte
     CHECK(listening_addresses(imposed).objection_to(line).empty());
 }
 
-TEST_CASE("one port number may serve on different addresses", "[server][listeners]") {
+TEST_CASE("one port number may serve on different addresses", "[config][listeners]") {
     CHECK(check_listeners(config_with_line("a:1:2;p:1", "admin.serverPort=1")).value().empty());
 }
 
-TEST_CASE("a member without stores objects to a secure port, and survives one", "[server][listeners]") {
+TEST_CASE("a member without stores objects to a secure port, and survives one", "[config][listeners]") {
     const auto why = listening_addresses(config_with_line("a:1:2;3", "")).objection_to(*wire::parse_server("a:1:2;;4"));
     CHECK(why.starts_with("secureClientPort *:4 needs usable stores"));
     const auto imposed = config_with_line("a:1:2;;4", "", "100000007");
@@ -118,4 +118,4 @@ TEST_CASE("a member without stores objects to a secure port, and survives one", 
     CHECK(ports_to_open(imposed).empty());
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -4,9 +4,9 @@
 
 #include <string>
 
-namespace zabd::server {
+namespace zabd::config {
 
-TEST_CASE("a warning says how the members differ from a file", "[server][members]") {
+TEST_CASE("a warning says how the members differ from a file", "[config][members]") {
     struct Case {
         std::string lines, difference;
     };
@@ -29,7 +29,7 @@ TEST_CASE("a warning says how the members differ from a file", "[server][members
         CHECK((c.difference.empty() ? text.empty() : text.contains(": " + c.difference + ". ")));
 }
 
-TEST_CASE("a missing wanted file is no problem, and an invalid one is not quoted", "[server][members]") {
+TEST_CASE("a missing wanted file is no problem, and an invalid one is not quoted", "[config][members]") {
     const auto members = wire::readable_server_lines("server.1=a:1:2;3");
     CHECK(wanted_file_warning(members, wire::EnsembleLines{}).empty());
     const auto text = wanted_file_warning(members, failure(ErrorKind::kBadConfig, "secret"));
@@ -37,11 +37,11 @@ TEST_CASE("a missing wanted file is no problem, and an invalid one is not quoted
     CHECK_FALSE(text.contains("secret"));
 }
 
-TEST_CASE("only plaintext ports for other machines weaken an ensemble", "[server][members]") {
+TEST_CASE("only plaintext ports for other machines weaken an ensemble", "[config][members]") {
     const std::string closed = "server.1=a:1:2;;4,server.2=b:1:2;127.0.0.1:3;4,server.3=c:1:2";
     CHECK(plaintext_members_warning(wire::readable_server_lines(closed)).empty());
     CHECK(
         plaintext_members_warning(wire::readable_server_lines(closed + ",server.4=d:1:2;3")).contains("to server.4. "));
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::config

@@ -12,7 +12,7 @@
 #include <functional>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 using namespace std::chrono_literals;
 using Strings = std::vector<std::string>;
 
@@ -59,7 +59,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("the endpoint is on by itself, for this machine alone and for reading", "[server][config]") {
+TEST_CASE("the endpoint is on by itself, for this machine alone and for reading", "[config]") {
     const auto config = parsed_keys("");
     CHECK(config.admin.enabled);
     CHECK(config.admin.address == "127.0.0.1");
@@ -71,7 +71,7 @@ TEST_CASE("the endpoint is on by itself, for this machine alone and for reading"
     CHECK(config.core.slow_request == 1s);
 }
 
-TEST_CASE("keys for seeing into a server", "[server][config]") {
+TEST_CASE("keys for seeing into a server", "[config]") {
     struct Case {
         std::string lines;
         std::function<bool(const Config&)> holds;
@@ -140,7 +140,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
     CHECK(config.warnings.empty());
 }
 
-TEST_CASE("what is wrong with the endpoint's keys, without the secrets among them", "[server][config]") {
+TEST_CASE("what is wrong with the endpoint's keys, without the secrets among them", "[config]") {
     struct Case {
         std::string lines, error;
     };
@@ -188,7 +188,7 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
     CHECK(config.error().code == ErrorKind::kBadConfig);
 }
 
-TEST_CASE("what is only worth a warning", "[server][config]") {
+TEST_CASE("what is only worth a warning", "[config]") {
     struct Case {
         std::string lines, warning;
     };
@@ -208,7 +208,7 @@ TEST_CASE("what is only worth a warning", "[server][config]") {
     CHECK(parsed_keys(c.lines).warnings == Strings{c.warning});
 }
 
-TEST_CASE("a superDigest lets nobody read from other machines, which is worth a warning", "[server][config]") {
+TEST_CASE("a superDigest lets nobody read from other machines, which is worth a warning", "[config]") {
     const auto config =
         parsed_keys("admin.serverAddress=0.0.0.0\nzabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\n" +
                     ("DigestAuthenticationProvider.superDigest=super:" + kHash));
@@ -218,18 +218,18 @@ TEST_CASE("a superDigest lets nobody read from other machines, which is worth a 
                   "credentials too. Set zabd.admin.readerToken for programs that read /metrics and /commands"});
 }
 
-TEST_CASE("an endpoint for other machines without credentials starts with a warning", "[server][config]") {
+TEST_CASE("an endpoint for other machines without credentials starts with a warning", "[config]") {
     CHECK(parsed_keys("admin.serverAddress=0.0.0.0").warnings ==
           Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so without the "
                   "operator's token it answers only health checks. Set zabd.admin.readerToken or zabd.admin.monitors, "
                   "or listen only on 127.0.0.1"});
 }
 
-TEST_CASE("an endpoint that is off may say what it wants", "[server][config]") {
+TEST_CASE("an endpoint that is off may say what it wants", "[config]") {
     CHECK(parsed_keys("admin.enableServer=false\nadmin.serverAddress=0.0.0.0\nzabd.admin.tlsKey=/k").warnings.empty());
 }
 
-TEST_CASE("a token can have a file of its own", "[server][config]") {
+TEST_CASE("a token can have a file of its own", "[config]") {
     const TokenFile file{std::string(kToken) + "\n"};
     const auto line = "zabd.admin.operatorTokenFile=" + file.path().string();
     const auto config = parsed_keys(line);
@@ -250,7 +250,7 @@ TEST_CASE("a token can have a file of its own", "[server][config]") {
     CHECK(open.warnings[0].find(kToken) == std::string::npos);
 }
 
-TEST_CASE("what is in force is told with its source", "[server][config]") {
+TEST_CASE("what is in force is told with its source", "[config]") {
     const auto config = parsed_keys("tickTime=500\nzookeeper.maxCnxns=7\nmaxCnxns=8\nserver.1=a:1:2\nskipACL=yes",
                                     {.client_port = 2200, .client_address = {}, .data_dir = {}});
     struct Case {
@@ -276,7 +276,7 @@ TEST_CASE("what is in force is told with its source", "[server][config]") {
     CHECK(got.source == c.source);
 }
 
-TEST_CASE("secrets are told by no setting, warning or error", "[server][config]") {
+TEST_CASE("secrets are told by no setting, warning or error", "[config]") {
     const auto config =
         parsed_keys(std::string("zabd.admin.operatorToken=") + kToken + "-o\nzabd.admin.readerToken=" + kToken +
                     "-r\nzabd.admin.operators=ann:" + kHash + "\nzabd.admin.readers=bob:" + kHash +
@@ -293,7 +293,7 @@ TEST_CASE("secrets are told by no setting, warning or error", "[server][config]"
     CHECK(config.warnings.empty());
 }
 
-TEST_CASE("every key with an effect has a setting", "[server][config]") {
+TEST_CASE("every key with an effect has a setting", "[config]") {
     // Only judged, never acting; or shown only if they are set.
     const std::set<std::string_view> without{"secureClientPort",
                                              "secureClientPortAddress",
@@ -347,7 +347,7 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
     }
 }
 
-TEST_CASE("what this machine alone can reach", "[server][config]") {
+TEST_CASE("what this machine alone can reach", "[config]") {
     struct Case {
         std::string text;
         bool loopback;

@@ -5,7 +5,7 @@
 #include <string>
 
 // tests/e2e/test_name_rules.py shows such rules beside ZooKeeper.
-TEST_CASE("rules make the short name of a principal", "[server][name_rules]") {
+TEST_CASE("rules make the short name of a principal", "[config][name_rules]") {
     const auto [rules, user, id] = GENERATE(table<std::string, std::string, std::string>({
         {"DEFAULT", "ann/web@HERE", "ann"},
         {"DEFAULT", "ann@THERE", "ann@THERE"},
@@ -21,11 +21,11 @@ TEST_CASE("rules make the short name of a principal", "[server][name_rules]") {
         {"RULE:[1:$1@$0] DEFAULT", "ann@HERE", "ann@HERE"},
     }));
     CAPTURE(rules, user);
-    const zabd::sasl::IdOptions options{true, true, zabd::server::parse_name_rules(rules).value()};
+    const zabd::sasl::IdOptions options{true, true, zabd::config::parse_name_rules(rules).value()};
     CHECK(zabd::sasl::id_of({.user = user, .server_principal = "zk/a@HERE"}, options) == id);
 }
 
-TEST_CASE("rules that cannot be followed as in Java are an error", "[server][name_rules]") {
+TEST_CASE("rules that cannot be followed as in Java are an error", "[config][name_rules]") {
     const auto [rules, error] = GENERATE(table<std::string, std::string>({
         {"RULE:[1:$1]s/a/b//L", "has a rule that is neither DEFAULT nor"},
         {"default", "has a rule that is neither DEFAULT nor"},
@@ -37,5 +37,5 @@ TEST_CASE("rules that cannot be followed as in Java are an error", "[server][nam
         {"RULE:[1:$1]s/a/$1/", "has a $ that names no group"},
     }));
     CAPTURE(rules);
-    CHECK(zabd::server::parse_name_rules(rules).error().where.substr(0, error.size()) == error);
+    CHECK(zabd::config::parse_name_rules(rules).error().where.substr(0, error.size()) == error);
 }

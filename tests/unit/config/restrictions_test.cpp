@@ -11,8 +11,8 @@
 
 namespace {
 
-zabd::server::Config restricted_by(const std::string& lines, const std::string& warning) {
-    const auto config = zabd::server::parse_config("dataDir=/d\nclientPort=2181\n" + lines, "zoo.cfg");
+zabd::config::Config restricted_by(const std::string& lines, const std::string& warning) {
+    const auto config = zabd::config::parse_config("dataDir=/d\nclientPort=2181\n" + lines, "zoo.cfg");
     INFO((config ? "" : config.error().where));
     REQUIRE(config);
     CAPTURE(lines, config->warnings);
@@ -22,17 +22,17 @@ zabd::server::Config restricted_by(const std::string& lines, const std::string& 
 
 /// The error, or nothing if the server would start.
 std::string refusal_of(const std::string& lines, const std::string& flag = "-Xmx1g") {
-    const std::vector<zabd::server::JvmFlag> flags{{flag, "JVMFLAGS"}};
-    const auto read = zabd::server::parse_with_flags("dataDir=/d\nclientPort=2181\n" + lines, "zoo.cfg", {}, flags);
+    const std::vector<zabd::config::JvmFlag> flags{{flag, "JVMFLAGS"}};
+    const auto read = zabd::config::parse_with_flags("dataDir=/d\nclientPort=2181\n" + lines, "zoo.cfg", {}, flags);
     return read.config ? "" : read.config.error().where;
 }
 
 /// With a name in place of each *.
 std::vector<std::string> keys_that_control_access() {
     std::vector<std::string> found;
-    const auto& keys = zabd::server::config_keys();
+    const auto& keys = zabd::config::config_keys();
     for (const auto name : keys.names()) {
-        if (!keys.has(name, &zabd::server::KeyTraits::controls_access)) continue;
+        if (!keys.has(name, &zabd::config::KeyTraits::controls_access)) continue;
         found.emplace_back(name);
         if (name.ends_with('*')) found.back().back() = '1';
     }
@@ -42,7 +42,7 @@ std::vector<std::string> keys_that_control_access() {
 
 }  // namespace
 
-TEST_CASE("a flag that restricts is on however its yes is written", "[server][restrictions]") {
+TEST_CASE("a flag that restricts is on however its yes is written", "[config][restrictions]") {
     const std::string yes =
         GENERATE("true # why", "true\t#why", "true#why", "true ; why", "\"true\"", "yes", "On", "1");
     const auto with = [&](const std::string& key) { return restricted_by(key + "=" + yes, "is read as 'true'"); };
@@ -52,7 +52,7 @@ TEST_CASE("a flag that restricts is on however its yes is written", "[server][re
     CHECK(with("enforce.auth.schemes=digest\nenforce.auth.enabled").requires_authentication());
 }
 
-TEST_CASE("a comment neither lifts a limit nor allows more", "[server][restrictions]") {
+TEST_CASE("a comment neither lifts a limit nor allows more", "[config][restrictions]") {
     const auto tenant = [](const std::string& text, const std::string& warning) {
         return restricted_by("zabd.limit.a=watches=5 for " + text, warning).core.limit_rules.at("a").tenant;
     };
@@ -68,18 +68,18 @@ TEST_CASE("a comment neither lifts a limit nor allows more", "[server][restricti
 }
 
 TEST_CASE("a commented restriction that cannot be fulfilled closes its door and is no error",
-          "[server][restrictions]") {
+          "[config][restrictions]") {
     CHECK(restricted_by("sessionRequireClientSASLAuth=true # x", "all clients are refused").requires_authentication());
     CHECK(restricted_by("enforce.auth.enabled=true # x", "Until then").requires_authentication());
     CHECK_FALSE(restricted_by("admin.needClientAuth=true # x", "stays closed").admin.enabled);
     CHECK_FALSE(restricted_by("admin.forceHttps=true # x\nssl.keyStore.location=/none", "stays closed").admin.enabled);
 }
 
-TEST_CASE("authentication is required only if no configured port lets everybody in", "[server][restrictions]") {
+TEST_CASE("authentication is required only if no configured port lets everybody in", "[config][restrictions]") {
     const auto required = [](const std::string& lines) {
         const std::string tls =
             "dataDir=/d\nsecureClientPort=2281\nssl.keyStore.location=/k\nssl.trustStore.location=/t\n";
-        return zabd::server::parse_config(tls + lines, "zoo.cfg").value().requires_authentication();
+        return zabd::config::parse_config(tls + lines, "zoo.cfg").value().requires_authentication();
     };
     CHECK(required(""));
     CHECK_FALSE(required("ssl.clientAuth=want"));
@@ -87,7 +87,7 @@ TEST_CASE("authentication is required only if no configured port lets everybody 
     CHECK_FALSE(required("clientPort=2181\nenforce.auth.enabled=true\nenforce.auth.schemes=digest,ip"));
 }
 
-TEST_CASE("each key that controls access is refused with a slip in its name", "[server][restrictions]") {
+TEST_CASE("each key that controls access is refused with a slip in its name", "[config][restrictions]") {
     for (const auto& key : keys_that_control_access()) {
         auto swapped = key, capital = key;
         std::swap(swapped[1], swapped[2]);
@@ -102,7 +102,7 @@ TEST_CASE("each key that controls access is refused with a slip in its name", "[
     }
 }
 
-TEST_CASE("the refusal of a misspelt key names the right one", "[server][restrictions]") {
+TEST_CASE("the refusal of a misspelt key names the right one", "[config][restrictions]") {
     const auto [typed, meant] = GENERATE(table<std::string, std::string>({
         {"enforce.auth.enable", "enforce.auth.enabled"},
         {"enforce_auth_enabled", "enforce.auth.enabled"},
@@ -132,7 +132,7 @@ TEST_CASE("the refusal of a misspelt key names the right one", "[server][restric
     CHECK_FALSE(refusal.contains("hush"));
 }
 
-TEST_CASE("a flag that would restrict access but sets nothing is refused", "[server][restrictions]") {
+TEST_CASE("a flag that would restrict access but sets nothing is refused", "[config][restrictions]") {
     const std::string flag =
         GENERATE("-Denforce.auth.enabled=true", "-Dzookeeper.enforce.auth.enable=true", "-Dzookeeper.sslQuorum=true",
                  "-DZookeeper.enforce.auth.enabled=true", "-dzookeeper.enforce.auth.enabled=true",
@@ -144,7 +144,7 @@ TEST_CASE("a flag that would restrict access but sets nothing is refused", "[ser
     CHECK(refusal_of("", flag).starts_with("JVMFLAGS: " + zabd::printable(flag.substr(0, flag.find('='))) + " has no"));
 }
 
-TEST_CASE("other settings without an effect do not stop the start", "[server][restrictions]") {
+TEST_CASE("other settings without an effect do not stop the start", "[config][restrictions]") {
     for (const std::string key : {"tikTime",
                                   "maxClientCnxn",
                                   "noSuchKey",
@@ -186,7 +186,7 @@ TEST_CASE("other settings without an effect do not stop the start", "[server][re
     }
 }
 
-TEST_CASE("a setting without an effect is harmless if its restriction holds anyway", "[server][restrictions]") {
+TEST_CASE("a setting without an effect is harmless if its restriction holds anyway", "[config][restrictions]") {
     const std::string flag = "-Dzookeeper.clientPortAddress=127.0.0.1";
     CHECK(refusal_of("clientPortAddress=127.0.0.1", flag).empty());
     CHECK_FALSE(refusal_of("clientPortAddress=0.0.0.0", flag).empty());
@@ -199,10 +199,10 @@ TEST_CASE("a setting without an effect is harmless if its restriction holds anyw
     CHECK_FALSE(refusal_of("ssl.crl=true\nssl.qourum.crl=true").empty());
 }
 
-TEST_CASE("an empty value is refused unless it opens nothing", "[server][restrictions]") {
+TEST_CASE("an empty value is refused unless it opens nothing", "[config][restrictions]") {
     for (const auto& key : keys_that_control_access()) {
         CAPTURE(key);
-        if (zabd::server::config_keys().has(key, &zabd::server::KeyTraits::may_be_empty)) {
+        if (zabd::config::config_keys().has(key, &zabd::config::KeyTraits::may_be_empty)) {
             CHECK(refusal_of(key + "=").empty());
             continue;
         }
@@ -214,7 +214,7 @@ TEST_CASE("an empty value is refused unless it opens nothing", "[server][restric
     CHECK(refusal_of("ssl.crl=# later").contains("is neither true nor false"));
 }
 
-TEST_CASE("a placeholder is refused in each key that controls access", "[server][restrictions]") {
+TEST_CASE("a placeholder is refused in each key that controls access", "[config][restrictions]") {
     const std::string value =
         GENERATE("${ZABD_OPERATOR_TOKEN}", "$ZABD_OPERATOR_TOKEN", "$TOKEN", "{{ token }}", "{{", "{{.Values.token}}",
                  "$(OPERATOR_TOKEN)", "${TOKEN:-}", "\"$TOKEN\"", "$operator_token", "%OPERATOR_TOKEN%", "@TOKEN@",
@@ -226,7 +226,7 @@ TEST_CASE("a placeholder is refused in each key that controls access", "[server]
     }
 }
 
-TEST_CASE("a password may contain what placeholders are made of", "[server][restrictions]") {
+TEST_CASE("a password may contain what placeholders are made of", "[config][restrictions]") {
     const std::string password = GENERATE("pa$$word", "$ecret", "$ecretPassw0rd", "$2a$10$N9qo8uLO", "a$B", "US$100",
                                           "$A1B2C3D4E5F6G7H8", "x{{y", "a${b", "100%SURE%", "<3you>", "p@SS@", "$");
     CAPTURE(password);
@@ -236,7 +236,7 @@ TEST_CASE("a password may contain what placeholders are made of", "[server][rest
     CHECK(refusal_of("superUser=ZK1$@EXAMPLE.ORG").empty());
 }
 
-TEST_CASE("a placeholder is refused in a file of credentials", "[server][restrictions]") {
+TEST_CASE("a placeholder is refused in a file of credentials", "[config][restrictions]") {
     const zabd::storage::TemporaryDirectory directory;
     const auto file = directory.path() / "$secrets";
     const auto refusal_with = [&](const std::string& key, const std::string& text) {
@@ -246,7 +246,7 @@ TEST_CASE("a placeholder is refused in a file of credentials", "[server][restric
     const std::string tokens = "zabd.admin.readerTokenFile", jaas = "java.security.auth.login.config";
     CHECK(refusal_with(tokens, "$0123456789abcdef\n").empty());
     CHECK(refusal_with(tokens, "0123456789abcdef\r\n${THE_NEXT_READER_TOKEN}\r\n").contains("has a placeholder"));
-    CHECK_FALSE(zabd::server::read_token_file(file));
+    CHECK_FALSE(zabd::config::read_token_file(file));
     CHECK(refusal_with("zabd.sasl.usersFile", "ann:pa$$\nbob:{{ bob }}\n").contains("line 2 that has a placeholder"));
     CHECK(refusal_with(jaas, R"(Server { DigestLoginModule required user_ann="pa$$"; };)").empty());
     CHECK(refusal_with(jaas, R"(Server { DigestLoginModule required user_ann="$ANN"; };)").contains("a placeholder"));

@@ -13,7 +13,7 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::config;
 using namespace std::chrono_literals;
 
 namespace {
@@ -53,7 +53,7 @@ std::set<ServerId> ids(std::initializer_list<int> numbers) {
 
 }  // namespace
 
-TEST_CASE("a member of an ensemble knows itself, the others, and what a quorum is", "[server][ensemble]") {
+TEST_CASE("a member of an ensemble knows itself, the others, and what a quorum is", "[config][ensemble]") {
     const Member member{"2\n"};
     const auto config = member.parse(kThree + "quorumListenOnAllIPs=true\n");
     INFO((config ? "" : config.error().where));
@@ -73,7 +73,7 @@ TEST_CASE("a member of an ensemble knows itself, the others, and what a quorum i
     CHECK(config->client_address == "10.0.0.2");
 }
 
-TEST_CASE("the configuration is told in one form, ascending, the version last", "[server][ensemble]") {
+TEST_CASE("the configuration is told in one form, ascending, the version last", "[config][ensemble]") {
     const Member member{"3"};
     CHECK(member.parse("clientPort=2183\n" + kThree)->ensemble->config_text ==
           "server.1=a:2888:3888:participant;0.0.0.0:2181\n"
@@ -82,7 +82,7 @@ TEST_CASE("the configuration is told in one form, ascending, the version last", 
           "version=0");
 }
 
-TEST_CASE("server lines", "[server][ensemble]") {
+TEST_CASE("server lines", "[config][ensemble]") {
     const auto ipv6 = wire::parse_server("[fe80::1]:2888:3888:observer;[::]:2181");
     REQUIRE(ipv6);
     CHECK(ipv6->host == "fe80::1");
@@ -121,7 +121,7 @@ TEST_CASE("server lines", "[server][ensemble]") {
     CHECK(server.error().where == c.error);
 }
 
-TEST_CASE("what an ensemble cannot do without", "[server][ensemble]") {
+TEST_CASE("what an ensemble cannot do without", "[config][ensemble]") {
     struct Case {
         std::string lines, error;
     };
@@ -160,7 +160,7 @@ TEST_CASE("what an ensemble cannot do without", "[server][ensemble]") {
     }
 }
 
-TEST_CASE("myid says which of the servers this one is", "[server][ensemble]") {
+TEST_CASE("myid says which of the servers this one is", "[config][ensemble]") {
     CHECK(Member{" \t"}.error_of(kThree).find("myid: '' is not a number from 0 to 2147483647") != std::string::npos);
     CHECK(Member{"2b"}.error_of(kThree).find("myid: '2b' is not a number from 0 to 2147483647") != std::string::npos);
     CHECK(Member{" 2 \r\n"}.parse(kThree)->ensemble->self == ServerId{2});
@@ -175,7 +175,7 @@ TEST_CASE("myid says which of the servers this one is", "[server][ensemble]") {
                                            "number of this server, the N of its line server.N");
 }
 
-TEST_CASE("blanks and brackets in addresses do no harm", "[server][ensemble]") {
+TEST_CASE("blanks and brackets in addresses do no harm", "[config][ensemble]") {
     const auto server = wire::parse_server(" a.example : 2888 : 3888 : Observer ; [::1] : 2181 ");
     REQUIRE(server);
     CHECK(server->host == "a.example");
@@ -188,7 +188,7 @@ TEST_CASE("blanks and brackets in addresses do no harm", "[server][ensemble]") {
     CHECK(wire::parse_server("a:1:2;:2181")->client->host == "127.0.0.1");
 }
 
-TEST_CASE("a server alone listens where its line says", "[server][ensemble]") {
+TEST_CASE("a server alone listens where its line says", "[config][ensemble]") {
     const auto alone = [](const std::string& text) { return parse_config("dataDir=/d\n" + text, "zoo.cfg").value(); };
     CHECK(alone("server.1=a:1:2;127.0.0.1:2181").client_address == "127.0.0.1");
     CHECK(alone("clientPort=2181\nserver.1=a:1:2;127.0.0.1:2181").client_address == "127.0.0.1");
@@ -200,7 +200,7 @@ TEST_CASE("a server alone listens where its line says", "[server][ensemble]") {
           "zoo.cfg:2: clientPortAddress=127.0.0.2 is used, not the client address 127.0.0.3 in the line server.1");
 }
 
-TEST_CASE("groups and weights make the quorum", "[server][ensemble]") {
+TEST_CASE("groups and weights make the quorum", "[config][ensemble]") {
     const std::string servers =
         "initLimit=10\nsyncLimit=5\nserver.1=a:1:2;1\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2:observer\n";
     const Member member{"1"};
@@ -234,7 +234,7 @@ TEST_CASE("groups and weights make the quorum", "[server][ensemble]") {
     CHECK(member.error_of(servers + c.lines) == c.error);
 }
 
-TEST_CASE("what an ensemble's file says in vain is warned about", "[server][ensemble]") {
+TEST_CASE("what an ensemble's file says in vain is warned about", "[config][ensemble]") {
     const Member member{"1"};
     CHECK(member.parse(kThree + "peerType=observer")->warnings ==
           std::vector<std::string>{
@@ -243,7 +243,7 @@ TEST_CASE("what an ensemble's file says in vain is warned about", "[server][ense
           });
 }
 
-TEST_CASE("the command line wins over an ensemble's file", "[server][ensemble]") {
+TEST_CASE("the command line wins over an ensemble's file", "[config][ensemble]") {
     const Member member{"1"};
     const auto config = member.parse(kThree, {.client_port = 0, .client_address = "127.0.0.1", .data_dir = {}});
     REQUIRE(config);
@@ -251,7 +251,7 @@ TEST_CASE("the command line wins over an ensemble's file", "[server][ensemble]")
     CHECK(config->client_address == "127.0.0.1");
 }
 
-TEST_CASE("several addresses are printed as ZooKeeper prints them, and need their key", "[server][ensemble]") {
+TEST_CASE("several addresses are printed as ZooKeeper prints them, and need their key", "[config][ensemble]") {
     const auto server = wire::parse_server("b:3:4:observer|[::1]:5:6|a:1:2|b:3:4;2181");
     REQUIRE(server);
     CHECK(wire::server_line(ServerId{1}, *server) == "server.1=[::1]:5:6|a:1:2|b:3:4:observer;0.0.0.0:2181");
@@ -264,7 +264,7 @@ TEST_CASE("several addresses are printed as ZooKeeper prints them, and need thei
     CHECK(member.parse(lines + "multiAddress.enabled=true\n"));
 }
 
-TEST_CASE("one server line is an ensemble if it must not be standalone, and has all for that", "[server][ensemble]") {
+TEST_CASE("one server line is an ensemble if it must not be standalone, and has all for that", "[config][ensemble]") {
     const std::string line = "server.1=a:2888:3888;2181\n";
     const std::string limits = "initLimit=10\nsyncLimit=5\n";
     CHECK(Member{"1"}.parse(line + limits + "standaloneEnabled=false")->ensemble);
@@ -274,7 +274,7 @@ TEST_CASE("one server line is an ensemble if it must not be standalone, and has 
     CHECK_FALSE(Member{""}.parse(line + limits + "standaloneEnabled=false")->ensemble);
 }
 
-TEST_CASE("a wildcard stands for the host that this server knows", "[server][ensemble]") {
+TEST_CASE("a wildcard stands for the host that this server knows", "[config][ensemble]") {
     const auto lines = [](const std::string& one, const std::string& two) {
         return "server.1=" + one + ":1:2;2181\nserver.2=" + two + ":1:2;2181\nserver.3=c:1:2;2181\n";
     };
@@ -313,7 +313,7 @@ TEST_CASE("a wildcard stands for the host that this server knows", "[server][ens
     CHECK_FALSE(starts_with("other", "b"));
 }
 
-TEST_CASE("ZooKeeper's members are taken to have jute.maxbuffer only from a flag", "[server][ensemble]") {
+TEST_CASE("ZooKeeper's members are taken to have jute.maxbuffer only from a flag", "[config][ensemble]") {
     const auto dialect = [](const std::string& lines, const std::vector<JvmFlag>& flags) {
         const auto reading = parse_with_flags("dataDir=/d\nclientPort=1\n" + lines, "zoo.cfg", {}, flags);
         const auto limits = core_options(reading.config.value(), WallTime{}).zab.zookeeper;

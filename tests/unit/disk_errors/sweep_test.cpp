@@ -34,7 +34,7 @@ public:
         if (member)
             text +=
                 "\ninitLimit=5\nsyncLimit=2\nserver.1=127.0.0.1:1:2\nserver.2=127.0.0.1:3:4\nserver.3=127.0.0.1:5:6";
-        config_ = server::parse_config(text, "zoo.cfg").value();
+        config_ = config::parse_config(text, "zoo.cfg").value();
 
         storage::StoredServer stored(options());
         stored.start();
@@ -61,7 +61,7 @@ public:
     [[nodiscard]] std::uint64_t digest() const { return memory().inspect().status().digest; }
     [[nodiscard]] const storage::Metadata& metadata() const { return metadata_; }
     [[nodiscard]] const storage::Layout& layout() const { return layout_; }
-    [[nodiscard]] const server::Config& config() const { return config_; }
+    [[nodiscard]] const config::Config& config() const { return config_; }
     [[nodiscard]] storage::StorageOptions options() const {
         return {.data_root = layout_.root(), .log_root = layout_.log_root(), .log = {.segment_bytes = 64 << 10}};
     }
@@ -113,7 +113,7 @@ private:
 
     storage::TemporaryDirectory top_{fs::is_directory("/dev/shm") ? "/dev/shm" : fs::temp_directory_path()};
     storage::Layout layout_{top_.path() / "now/data", top_.path() / "now/log"};
-    server::Config config_;
+    config::Config config_;
     core::test::Server memory_;
     storage::Metadata metadata_;
 };

@@ -26,7 +26,7 @@ namespace {
 /// A server in a thread of its own.
 class Running {
 public:
-    explicit Running(const Config& config) {
+    explicit Running(const config::Config& config) {
         set_log_level(LogLevel::kOff);
         auto opened = Runtime::open(config);
         REQUIRE(opened);
@@ -53,8 +53,8 @@ private:
     std::thread thread_;
 };
 
-Config config_in(const storage::TemporaryDirectory& directory) {
-    Config config;
+config::Config config_in(const storage::TemporaryDirectory& directory) {
+    config::Config config;
     config.client_port = 0;
     config.data_dir = config.log_dir = directory.path() / "data";
     config.words = {"*"};

@@ -24,7 +24,7 @@ struct CountingOwner final : Shells::Owner {
 TEST_CASE("a query follows the open batch, and closed shells free their data", "[server][shells]") {
     set_log_level(LogLevel::kOff);
     const storage::TemporaryDirectory directory;
-    Config config;
+    config::Config config;
     config.data_dir = config.log_dir = directory.path();
     boost::asio::io_context io;
     Repairs repairs;

@@ -60,14 +60,14 @@ std::string audit_line(const core::Audited& audited) {
 
 json parsed(const core::Audited& audited) { return json::parse(audit_line(audited)); }
 
-server::Config config_in(const fs::path& directory) {
-    server::Config config;
+config::Config config_in(const fs::path& directory) {
+    config::Config config;
     config.data_dir = directory;
     config.audit.enabled = true;
     return config;
 }
 
-void write_all(const server::Config& config, const std::vector<core::Audited>& records) {
+void write_all(const config::Config& config, const std::vector<core::Audited>& records) {
     auto log = AuditLog::open(config);
     REQUIRE(log);
     (*log)->write(records);

@@ -2,7 +2,7 @@
 
 #include "tests/catch.hpp"
 
-namespace zabd::server {
+namespace zabd::core {
 
 TEST_CASE("a join founds an ensemble only if nothing shows an earlier one", "[join]") {
     const JoinFacts fresh{.is_founder = true, .lists_founder = true, .archive_is_empty = true};
@@ -31,4 +31,4 @@ TEST_CASE("a server adds itself until it has been a member, and never under an i
     CHECK(join_step({.ensemble = kHasOurIdElsewhere}) == JoinStep::kRefuseOutsider);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::core

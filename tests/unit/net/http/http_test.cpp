@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 using namespace std::chrono_literals;
 namespace asio = boost::asio;
@@ -36,7 +36,7 @@ Response text(std::string body) {
 
 class Loopback {
 public:
-    explicit Loopback(admin::http::Handler handler, Options options = {})
+    explicit Loopback(http::Handler handler, Options options = {})
         : server(io, completed(std::move(options)), std::move(handler)) {
         REQUIRE(server.listen("127.0.0.1", 0));
     }
@@ -498,4 +498,4 @@ TEST_CASE("a request waits for memory until another one is answered", "[net][htt
     CHECK(body_of(loopback.exchange(second, "", "done")) == "done");
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

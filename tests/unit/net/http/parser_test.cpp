@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-namespace zabd::admin::http {
+namespace zabd::http {
 
 namespace {
 
@@ -145,4 +145,4 @@ TEST_CASE("a client that waits to be told to go on is seen to", "[net][http]") {
     CHECK(parser.take_request().body == "ab");
 }
 
-}  // namespace zabd::admin::http
+}  // namespace zabd::http

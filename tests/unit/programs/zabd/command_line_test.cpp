@@ -11,7 +11,7 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::program;
+using namespace zabd::programs;
 
 namespace {
 
@@ -89,7 +89,7 @@ TEST_CASE("bad arguments are errors", "[server][command_line]") {
 }
 
 TEST_CASE("the greeting says where it listens, where its data are and how to try it", "[server][command_line]") {
-    server::Config config;
+    config::Config config;
     config.data_dir = "/var/lib/zabd";
     const auto text = greeting(config, 4711);
     for (const auto* part : {"127.0.0.1:4711", "/var/lib/zabd", "echo srvr | nc 127.0.0.1 4711", "kazoo"}) {
@@ -107,7 +107,7 @@ TEST_CASE("the greeting says where it listens, where its data are and how to try
 
 TEST_CASE("endpoints that only this machine reaches are named", "[server][command_line]") {
     using Notes = std::vector<std::string>;
-    server::Config config;
+    config::Config config;
     config.admin.address = "127.0.0.1";
     config.metrics.address = "::1";
     CHECK(loopback_notes(config, 8080, 7000).empty());  // without a file nobody expects anything else

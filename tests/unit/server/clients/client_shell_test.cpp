@@ -35,7 +35,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
 
 TEST_CASE("a word ends the batch, and a reset of the statistics keeps the count of bytes", "[server][clients]") {
     boost::asio::io_context io;
-    Config config;
+    config::Config config;
     config.words = {"*"};
     MuteRuntime runtime;
     runtime.driver.open({}, {});

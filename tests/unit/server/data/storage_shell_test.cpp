@@ -89,19 +89,19 @@ public:
     int states_saved = 0;
 
 private:
-    static Config config_in(const std::filesystem::path& directory, bool member) {
-        Config config;
+    static config::Config config_in(const std::filesystem::path& directory, bool member) {
+        config::Config config;
         config.data_dir = config.log_dir = directory / "data";
         if (member) {
-            config.ensemble = Ensemble{.self = ServerId{1},
-                                       .servers = {},
-                                       .membership = zab::Membership({ServerId{1}, ServerId{2}}),
-                                       .config_text = {}};
+            config.ensemble = config::Ensemble{.self = ServerId{1},
+                                               .servers = {},
+                                               .membership = zab::Membership({ServerId{1}, ServerId{2}}),
+                                               .config_text = {}};
         }
         return config;
     }
 
-    const Config config_;
+    const config::Config config_;
     boost::asio::io_context io_;
     bool stopped_ = false;
 

@@ -311,11 +311,11 @@ TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[se
 }
 
 TEST_CASE("conf tells of the ensemble", "[server][words]") {
-    Config config;
-    config.ensemble = Ensemble{.self = ServerId{2},
-                               .servers = {{ServerId{2}, *wire::parse_server("b:2888:3888:observer")}},
-                               .membership = zab::Membership({ServerId{1}}, {ServerId{2}}),
-                               .config_text = "server.1=a:1:2:participant\nversion=0"};
+    config::Config config;
+    config.ensemble = config::Ensemble{.self = ServerId{2},
+                                       .servers = {{ServerId{2}, *wire::parse_server("b:2888:3888:observer")}},
+                                       .membership = zab::Membership({ServerId{1}}, {ServerId{2}}),
+                                       .config_text = "server.1=a:1:2:participant\nversion=0"};
     config.core.zab.init_limit = 10;
     config.core.zab.sync_limit = 5;
     CHECK(conf_text(config, {})
@@ -332,7 +332,7 @@ TEST_CASE("conf tells of the ensemble", "[server][words]") {
 }
 
 TEST_CASE("conf", "[server][words]") {
-    Config config;
+    config::Config config;
     config.data_dir = "/data";
     config.log_dir = "/log";
     CHECK(conf_text(config, {.checkpoint = {.size_bytes = 8192}, .log = {.size_bytes = 67108880}}) ==

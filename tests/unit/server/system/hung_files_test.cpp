@@ -5,7 +5,7 @@
 namespace zabd::server {
 
 TEST_CASE("a file is known by the key that names it or its nearest directory", "[server][hang]") {
-    Config config;
+    config::Config config;
     config.file = "/etc/zabd/zoo.cfg";
     config.data_dir = "/data/";
     config.log_dir = "relative/log";
