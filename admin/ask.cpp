@@ -19,16 +19,15 @@ asio::awaitable<void> begin_on_core(server::Queries& queries, BeginQuery begin) 
         };
         // After the other sockets that are ready, so that the core thread is woken once for all their queries.
         asio::post(executor, [&queries, &begin, resume = std::move(resume)]() mutable {
-            queries.ask([begin = std::move(begin), resume = std::move(resume)](server::QueryContext& context) mutable {
-                begin(context, std::move(resume));
-            });
+            queries.ask([begin = std::move(begin), resume = std::move(resume)](
+                            server::CommandContext& context) mutable { begin(context, std::move(resume)); });
         });
     };
     co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(std::move(initiation), asio::use_awaitable);
 }
 
 asio::awaitable<void> run_on_core(server::Queries& queries, server::Queries::Query query) {
-    return begin_on_core(queries, [query = std::move(query)](server::QueryContext& context, Resume resume) mutable {
+    return begin_on_core(queries, [query = std::move(query)](server::CommandContext& context, Resume resume) mutable {
         query(context);
         resume();
     });

@@ -41,7 +41,7 @@ constexpr const char* kNotConfirmed = "this server did not confirm the session i
 int socket_to_core(server::Queries& queries, const Caller& caller) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
-    queries.ask([caller, socket = Descriptor(ends[0])](server::QueryContext& context) mutable {
+    queries.ask([caller, socket = Descriptor(ends[0])](server::CommandContext& context) mutable {
         context.connect(caller, std::move(socket));
     });
     return ends[1];

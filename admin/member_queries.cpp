@@ -154,7 +154,7 @@ void MemberQueries::reply(const wire::MemberMessage& request, MessageKind kind, 
 
 void MemberQueries::send(wire::MemberMessage message) {
     queries_.ask(
-        [message = std::move(message)](server::QueryContext& context) mutable { context.send(std::move(message)); });
+        [message = std::move(message)](server::CommandContext& context) mutable { context.send(std::move(message)); });
 }
 
 }  // namespace zabd::admin

@@ -21,7 +21,7 @@ bool ReadGate::must_be_linearizable(const Route& route, http::Request& request) 
 boost::asio::awaitable<void> ReadGate::confirm() const {
     if (!config_.ensemble && has_quorum_) co_return;  // a standalone server has applied all that it has acknowledged
     bool confirmed = false;
-    auto barrier = begin_on_core(queries_, [&confirmed](server::QueryContext& context, Resume resume) {
+    auto barrier = begin_on_core(queries_, [&confirmed](server::CommandContext& context, Resume resume) {
         context.add_read_barrier([&confirmed, resume = std::move(resume)](bool passed) mutable {
             confirmed = passed;
             resume();

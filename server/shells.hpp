@@ -117,7 +117,7 @@ public:
     [[nodiscard]] RuntimeObserver* observer() const { return observer_; }
 
 private:
-    class Context final : public QueryContext {
+    class Context final : public CommandContext {
     public:
         explicit Context(Shells& shells) : shells_(shells) {}
         [[nodiscard]] const core::Core& core() const override { return *shells_.core_; }
@@ -128,10 +128,10 @@ private:
             if (shells_.peers_) shells_.peers_->add_warnings(record);
             return record;
         }
-        void submit(const core::Input& input) override {
-            shells_.submit(input);
-            shells_.finish_batch();
-        }
+        void step_down() override { execute(core::StepDown{}); }
+        void rotate_key(const core::RotateKey& key) override { execute(key); }
+        void set_shared_watch(const core::SetSharedWatch& watch) override { execute(watch); }
+        void flush_images() override { execute(core::FlushImages{}); }
         void reset_statistics(bool connections_only) override {
             shells_.reset_statistics(connections_only);
             shells_.finish_batch();
@@ -151,6 +151,11 @@ private:
         }
 
     private:
+        void execute(const core::Input& input) {
+            shells_.submit(input);
+            shells_.finish_batch();
+        }
+
         Shells& shells_;
     };
 

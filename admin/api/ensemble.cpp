@@ -307,10 +307,10 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
 asio::awaitable<http::Response> step_down(Services& services, Call call) {
     Parameters(call.request).finish();
     enum class Answer : std::uint8_t { kDone, kNotLeader, kNoFollower };
-    auto query = [](server::QueryContext& context) {
+    auto query = [](server::CommandContext& context) {
         if (!leads(context.core().inspect().status())) return Answer::kNotLeader;
         if (!context.core().inspect().can_step_down()) return Answer::kNoFollower;
-        context.submit(core::StepDown{});
+        context.step_down();
         return Answer::kDone;
     };
     switch (co_await ask(services.queries, std::move(query))) {
@@ -377,9 +377,9 @@ boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) 
     core::RotateKey renew;
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
         co_return error_reply(500, "Failed", "the random number generator failed");
-    auto query = [renew](server::QueryContext& context) {
+    auto query = [renew](server::CommandContext& context) {
         auto obstacle = context.core().inspect().why_cannot_rotate_key();
-        if (obstacle.empty()) context.submit(renew);
+        if (obstacle.empty()) context.rotate_key(renew);
         return obstacle;
     };
     const auto obstacle = co_await ask(services.queries, std::move(query));

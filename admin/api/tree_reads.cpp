@@ -274,7 +274,7 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
 asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) const {
     core::TreeAnswer answer;
     auto begin = [&answer, caller = caller_, continues = std::exchange(begun_, true), query = std::move(query)](
-                     server::QueryContext& context, Resume resume) mutable {
+                     server::CommandContext& context, Resume resume) mutable {
         auto done = [&answer, resume = std::move(resume)](core::TreeAnswer found) mutable {
             answer = std::move(found);
             resume();

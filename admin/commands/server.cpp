@@ -64,7 +64,7 @@ CommandJson addresses(const std::vector<wire::Endpoint>& endpoints) {
 }
 
 asio::awaitable<CommandResult> reset(Services& services, bool connections_only) {
-    auto query = [connections_only](server::QueryContext& context) {
+    auto query = [connections_only](server::CommandContext& context) {
         context.reset_statistics(connections_only);
         return true;
     };

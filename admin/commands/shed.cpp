@@ -42,7 +42,7 @@ boost::asio::awaitable<http::Response> shed_command(Services& services, Call cal
         // At even distances, because the clients of one application tend to connect together.
         std::vector<ConnectionId> some(std::min(count - done, kShedPerQuery));
         for (auto& connection : some) connection = movable[done++ * movable.size() / count];
-        auto query = [some = std::move(some)](server::QueryContext& context) {
+        auto query = [some = std::move(some)](server::CommandContext& context) {
             for (const auto connection : some) context.disconnect(connection);
             return true;
         };

@@ -54,9 +54,8 @@ void NodeWatches::update(Watches::iterator watch) {
     auto& [of_node, with_children, told] = watch->second;
     const auto scope = !with_children.empty() ? kNodeAndChildren : !of_node.empty() ? kNode : kNone;
     if (std::exchange(told, scope) == scope) return;
-    queries_.ask([path = watch->first, scope](server::QueryContext& context) {
-        context.submit(core::SetSharedWatch{path, scope});
-    });
+    queries_.ask(
+        [path = watch->first, scope](server::CommandContext& context) { context.set_shared_watch({path, scope}); });
     if (scope == kNone) watches_.erase(watch);
 }
 

@@ -40,7 +40,7 @@ public:
     /// For the ports, and for handing the connections over.
     [[nodiscard]] net::ClientServer& server() { return *server_; }
 
-    /// See QueryContext.
+    /// See CommandContext.
     void connect(const LocalClient& client, Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
     void add_read_barrier(BarrierHandler handler);

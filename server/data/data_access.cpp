@@ -110,9 +110,9 @@ Result<void> DataAccess::await_checkpoint() {
     const auto reader = source(0);
     const auto present = ZABD_TRY(reader->present());
     for (bool first = true;; first = false) {
-        const auto stats = ask([first](QueryContext& context, StorageShell& storage) {
+        const auto stats = ask([first](CommandContext& context, StorageShell& storage) {
             if (first) {
-                context.submit(core::FlushImages{});
+                context.flush_images();
                 storage.hurry_checkpoint(context.core().inspect().zxid_applied());
             }
             return context.stats();

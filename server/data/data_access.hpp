@@ -46,9 +46,9 @@ public:
     Result<void> sleep(std::chrono::microseconds time);
 
     /// Returns what `query(context, storage)` returns on the core thread.
-    template <class Query, class Answer = std::invoke_result_t<Query&, QueryContext&, StorageShell&>>
+    template <class Query, class Answer = std::invoke_result_t<Query&, CommandContext&, StorageShell&>>
     Result<Answer> ask(Query query) {
-        return await<Answer>([this, query = std::move(query)](QueryContext& context, const auto& answer) {
+        return await<Answer>([this, query = std::move(query)](CommandContext& context, const auto& answer) {
             answer(query(context, storage_));
         });
     }
@@ -69,7 +69,7 @@ private:
     Result<Answer> await(auto begin) {
         auto value = std::make_shared<std::optional<Answer>>();
         const auto ended = await_release([&](std::shared_ptr<void> held) {
-            queries_.ask([begin = std::move(begin), value, held = std::move(held)](QueryContext& context) {
+            queries_.ask([begin = std::move(begin), value, held = std::move(held)](CommandContext& context) {
                 begin(context, [value, held](Answer answer) { *value = std::move(answer); });
             });
         });

@@ -26,7 +26,7 @@ namespace zabd::server {
 using LookupHandler = std::move_only_function<void(core::TreeAnswer)>;
 using BarrierHandler = std::move_only_function<void(bool passed)>;
 
-/// What a query may look at and do. Valid during the query.
+/// What a query may look at. Valid during the query.
 class QueryContext {
 public:
     [[nodiscard]] virtual const core::Core& core() const = 0;
@@ -36,8 +36,19 @@ public:
     static constexpr Millis kFileCheckInterval{30'000};
     /// The whole record. If the files were checked more than `age_max` ago, a check begins (monitor/health_shell.hpp).
     [[nodiscard]] virtual wire::HealthRecord health(Millis age_max) const = 0;
-    /// Gives the core an input, and executes its outputs before returning.
-    virtual void submit(const core::Input& input) = 0;
+
+protected:
+    ~QueryContext() = default;
+};
+
+/// What a query may do besides, if it asks for this type. The first five have taken effect when they return.
+class CommandContext : public QueryContext {
+public:
+    virtual void step_down() = 0;
+    virtual void rotate_key(const core::RotateKey& key) = 0;
+    virtual void set_shared_watch(const core::SetSharedWatch& watch) = 0;
+    /// Passes all changes on to the checkpoint.
+    virtual void flush_images() = 0;
     /// As the four-letter words srst and crst do.
     virtual void reset_statistics(bool connections_only) = 0;
     /// To another member of the ensemble (member_messages.hpp). What comes back goes to the RuntimeObserver.
@@ -53,12 +64,12 @@ public:
     virtual void add_read_barrier(BarrierHandler handler) = 0;
 
 protected:
-    ~QueryContext() = default;
+    ~CommandContext() = default;
 };
 
 class Queries {
 public:
-    using Query = std::move_only_function<void(QueryContext&)>;
+    using Query = std::move_only_function<void(CommandContext&)>;
     virtual void ask(Query query) = 0;
 
 protected:

@@ -20,12 +20,6 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     [[nodiscard]] const core::Core& core() const override { return *driver; }
     [[nodiscard]] ServerStats stats() const override { return {}; }
     [[nodiscard]] wire::HealthRecord health(Millis) const override { return {}; }
-    void reset_statistics(bool) override {}
-    void send(wire::MemberMessage) override {}
-    void connect(const LocalClient&, Descriptor) override {}
-    void disconnect(ConnectionId) override {}
-    void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
-    void add_read_barrier(BarrierHandler) override {}
 
     CoreDriver driver;
     int batches = 0;
