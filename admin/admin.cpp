@@ -254,7 +254,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     std::shared_ptr<NodeWatches> watches = std::make_shared<NodeWatches>(io.get_executor(), queries);
     WaitList role_waiters;
     CallerSessions sessions;
-    HistoryFile history_file;
+    TimeSeriesFile history_file;
     SlowRequests slow_requests;
     DiskJobs disk_jobs;
     Sampler sampler;

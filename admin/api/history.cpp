@@ -25,7 +25,7 @@ using nlohmann::json;
 
 constexpr std::int64_t kMsPerSecond = 1000;
 constexpr std::int64_t kNoValue = -1;
-constexpr std::size_t kMemberRowsMax = MetricsHistory::kSeconds;
+constexpr std::size_t kMemberRowsMax = TimeSeries::kSeconds;
 
 /// Has either a fraction or a count. Members send a fraction in hundredths, which are enough for a chart.
 struct Column {
@@ -62,9 +62,9 @@ struct RowUnit {
     Interval interval;
     std::size_t max;
 };
-constexpr RowUnit kRowUnits[] = {{"seconds", Interval::kSecond, MetricsHistory::kSeconds},
-                                 {"minutes", Interval::kMinute, MetricsHistory::kMinutes},
-                                 {"hours", Interval::kHour, MetricsHistory::kMinutes / 60}};
+constexpr RowUnit kRowUnits[] = {{"seconds", Interval::kSecond, TimeSeries::kSeconds},
+                                 {"minutes", Interval::kMinute, TimeSeries::kMinutes},
+                                 {"hours", Interval::kHour, TimeSeries::kMinutes / 60}};
 
 struct HistoryRequest {
     static constexpr Topic kTopic = Topic::kHistory;
@@ -75,7 +75,7 @@ struct HistoryRequest {
         static void fields(auto& self, auto&& visit) { visit(self.from_ms, self.cells); }
     };
     Interval interval = Interval::kSecond;
-    std::int64_t rows = MetricsHistory::kSeconds;
+    std::int64_t rows = TimeSeries::kSeconds;
     WallTime until{std::numeric_limits<std::int64_t>::max()};  // each member stops at its newest sample
 
     static void fields(auto& self, auto&& visit) { visit(self.interval, self.rows, self.until); }

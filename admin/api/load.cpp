@@ -23,7 +23,7 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kSpanSecondsDefault = 900;
-constexpr std::int64_t kSpanSecondsMax = std::int64_t{MetricsHistory::kMinutes} * 60;
+constexpr std::int64_t kSpanSecondsMax = std::int64_t{TimeSeries::kMinutes} * 60;
 constexpr std::int64_t kLoadRowsDefault = 20;
 constexpr std::int64_t kUnknownUs = -1;
 
@@ -116,8 +116,8 @@ private:
 
 // --- one member ------------------------------------------------------------------------------------------------------
 
-MetricsPoint metrics_of_span(const MetricsHistory& metrics, const LoadRequest& request) {
-    const auto oldest_second = std::to_underlying(backup::wall_clock()) / 1000 - std::int64_t{MetricsHistory::kSeconds};
+MetricsPoint metrics_of_span(const TimeSeries& metrics, const LoadRequest& request) {
+    const auto oldest_second = std::to_underlying(backup::wall_clock()) / 1000 - std::int64_t{TimeSeries::kSeconds};
     const bool recent = std::to_underlying(request.from()) / 1000 >= oldest_second;
     const auto interval = recent ? Interval::kSecond : Interval::kMinute;
     const auto count = static_cast<std::size_t>(request.seconds / std::to_underlying(interval)) + 1;

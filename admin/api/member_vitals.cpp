@@ -38,7 +38,7 @@ Vitals::Space fuller_disk(const DiskFacts& disks) {
 
 /// The median of the last five seconds that have this delay, within a minute. An average would hide a disk that has
 /// just become slow, because that disk completes few fsyncs. The median also ignores a single outlier.
-std::int64_t recent_delay_us(const MetricsHistory& history, float MetricsPoint::* delay, float us_per_unit) {
+std::int64_t recent_delay_us(const TimeSeries& history, float MetricsPoint::* delay, float us_per_unit) {
     constexpr std::size_t kSecondsSearched = 60, kSecondsUsed = 5;
     const auto now = std::to_underlying(server::wall_now()) / 1000;
     std::vector<float> delays;

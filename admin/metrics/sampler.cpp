@@ -100,7 +100,7 @@ MetricsPoint point_of(const Sample& sample) {
             .watches = count(sample.watches)};
 }
 
-Sampler::Sampler(asio::io_context& io, server::Queries& queries, HistoryFile& file, const StageHistograms& stages)
+Sampler::Sampler(asio::io_context& io, server::Queries& queries, TimeSeriesFile& file, const StageHistograms& stages)
     : io_(io), queries_(queries), timer_(io), file_(file), stages_(stages), alive_(std::make_shared<Sampler*>(this)) {}
 
 Sampler::~Sampler() { *alive_ = nullptr; }

@@ -1,5 +1,5 @@
-// Samples this server's counters every second into its metrics history (metrics_history.hpp) and its load history
-// (load_history.hpp).
+// Samples this server's counters every second into its metrics history (time_series.hpp) and its load history
+// (load_series.hpp).
 //
 // Threads   Used on the admin thread only. The arguments of the constructor must outlive the object.
 //
@@ -8,9 +8,9 @@
 //   suspended.
 #pragma once
 
-#include "admin/metrics/history_file.hpp"
-#include "admin/metrics/load_history.hpp"
-#include "admin/metrics/metrics_history.hpp"
+#include "admin/metrics/load_series.hpp"
+#include "admin/metrics/time_series.hpp"
+#include "admin/metrics/time_series_file.hpp"
 #include "admin/waiting/wait_list.hpp"
 #include "core/core.hpp"
 #include "server/feed/queries.hpp"
@@ -60,7 +60,7 @@ struct Reading {
 
 class Sampler {
 public:
-    Sampler(boost::asio::io_context& io, server::Queries& queries, HistoryFile& file, const StageHistograms& stages);
+    Sampler(boost::asio::io_context& io, server::Queries& queries, TimeSeriesFile& file, const StageHistograms& stages);
     ~Sampler();
     Sampler(const Sampler&) = delete;
     Sampler& operator=(const Sampler&) = delete;
@@ -73,8 +73,8 @@ public:
     [[nodiscard]] const std::optional<Sample>& newest() const { return newest_; }
     /// Woken by each new sample.
     [[nodiscard]] WaitList& waiters() { return waiters_; }
-    [[nodiscard]] const MetricsHistory& history() const { return history_; }
-    [[nodiscard]] const LoadHistory& loads() const { return loads_; }
+    [[nodiscard]] const TimeSeries& history() const { return history_; }
+    [[nodiscard]] const LoadSeries& loads() const { return loads_; }
 
 private:
     void wait();
@@ -89,10 +89,10 @@ private:
     std::optional<Reading> reading_;
     std::optional<Sample> newest_;
     WaitList waiters_;
-    MetricsHistory history_;
-    HistoryFile& file_;
+    TimeSeries history_;
+    TimeSeriesFile& file_;
     const StageHistograms& stages_;
-    LoadHistory loads_;
+    LoadSeries loads_;
     std::shared_ptr<Sampler*> alive_;  // points to nullptr after destruction, for answers that arrive later
 };
 

@@ -43,7 +43,7 @@ def busy(history: dict[str, Any]) -> bool:
 
 
 def newest_stored(server: admin.WithAdmin) -> int:
-    """The time of the newest second in the file: see admin/metrics/history_file.hpp."""
+    """The time of the newest second in the file: see admin/metrics/time_series_file.hpp."""
     seconds = (server.data_dir / "zabd" / "figures").read_bytes()[64:64 * 3601]
     return 1000 * max((begin for begin, in struct.iter_unpack("q56x", seconds)), default=0)
 

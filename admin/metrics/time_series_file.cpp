@@ -1,4 +1,4 @@
-#include "admin/metrics/history_file.hpp"
+#include "admin/metrics/time_series_file.hpp"
 
 #include "server/system/server_log.hpp"
 #include "storage/disk/crc32c.hpp"
@@ -27,10 +27,10 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
     std::error_code error;
     if (!std::filesystem::exists(path, error)) return {};
     if (const auto file = files.open(path)) {
-        std::string content((MetricsHistory::kSlots + 1) * kPointBytes, '\0');
+        std::string content((TimeSeries::kSlots + 1) * kPointBytes, '\0');
         const auto size = (*file)->read_at(0, content);
         content.resize(size.value_or(0));
-        if (content.starts_with(HistoryFile::kMagic)) return content;
+        if (content.starts_with(TimeSeriesFile::kMagic)) return content;
         if (content.find_first_not_of('\0') == content.npos) return {};  // nothing of it reached the disk
     }
     const auto aside = path.string() + ".unreadable";
@@ -40,9 +40,9 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
 }
 
 /// Returns the number of corrupt points, which are ignored.
-std::size_t restore(MetricsHistory& history, std::string_view content) {
+std::size_t restore(TimeSeries& history, std::string_view content) {
     std::size_t corrupt = 0;
-    for (std::size_t slot = 0; slot < MetricsHistory::kSlots; ++slot) {
+    for (std::size_t slot = 0; slot < TimeSeries::kSlots; ++slot) {
         const auto bytes = content.substr(std::min((slot + 1) * kPointBytes, content.size()), kPointBytes);
         if (bytes.size() < kPointBytes) break;
         if (bytes.find_first_not_of('\0') == bytes.npos) continue;
@@ -56,7 +56,7 @@ std::size_t restore(MetricsHistory& history, std::string_view content) {
 
 Result<std::unique_ptr<storage::File>> create(storage::FileSystem& files, const std::filesystem::path& path) {
     auto file = ZABD_TRY(files.create(path));
-    std::string begin(HistoryFile::kMagic);
+    std::string begin(TimeSeriesFile::kMagic);
     begin.resize(kPointBytes);
     ZABD_TRY(file->write_at(0, begin));
     return file;
@@ -64,10 +64,10 @@ Result<std::unique_ptr<storage::File>> create(storage::FileSystem& files, const 
 
 }  // namespace
 
-HistoryFile::HistoryFile(std::filesystem::path path, DiskJobs& jobs) : path_(std::move(path)), jobs_(jobs) {}
-HistoryFile::~HistoryFile() = default;
+TimeSeriesFile::TimeSeriesFile(std::filesystem::path path, DiskJobs& jobs) : path_(std::move(path)), jobs_(jobs) {}
+TimeSeriesFile::~TimeSeriesFile() = default;
 
-void HistoryFile::open(MetricsHistory& history) {
+void TimeSeriesFile::open(TimeSeries& history) {
     auto& files = storage::real_file_system();
     const auto content = read_or_quarantine(files, path_);
     auto file = !content           ? std::unexpected(content.error())
@@ -81,11 +81,11 @@ void HistoryFile::open(MetricsHistory& history) {
     file_ = std::move(*file);
 }
 
-void HistoryFile::write(const MetricsHistory::Entry& entry) {
+void TimeSeriesFile::write(const TimeSeries::Entry& entry) {
     if (usable_) jobs_.post([this, entry] { write_now(entry); });
 }
 
-Result<void> HistoryFile::write_point(const MetricsHistory::Entry& entry) {
+Result<void> TimeSeriesFile::write_point(const TimeSeries::Entry& entry) {
     if (!file_) {
         file_ = ZABD_TRY(create(storage::real_file_system(), path_));
     }
@@ -94,7 +94,7 @@ Result<void> HistoryFile::write_point(const MetricsHistory::Entry& entry) {
     return file_->write_at((entry.slot + 1) * kPointBytes, bytes_of(point));
 }
 
-void HistoryFile::write_now(const MetricsHistory::Entry& entry) {
+void TimeSeriesFile::write_now(const TimeSeries::Entry& entry) {
     const auto written = write_point(entry);
     // On a full disk, writes to allocated blocks still succeed. So a single success does not mean recovery.
     constexpr unsigned kWritesUntilRecovered = 120;  // one minute

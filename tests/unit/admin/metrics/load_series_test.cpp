@@ -1,4 +1,4 @@
-#include "admin/metrics/load_history.hpp"
+#include "admin/metrics/load_series.hpp"
 
 #include "admin/metrics/stages.hpp"
 #include "tests/catch.hpp"
@@ -20,7 +20,7 @@ core::PeriodLoads period_with(WallTime begin, int sessions, std::int64_t request
 }
 
 TEST_CASE("a span has the load of its own time, once, also days later", "[admin][load]") {
-    LoadHistory loads;
+    LoadSeries loads;
     StageHistograms stages;
     loads.record(minute(0), {{{}, period_with(minute(0), 1, 3)}}, stages.all());
     stages.add({.fsync = std::chrono::milliseconds(80)});
@@ -44,10 +44,10 @@ TEST_CASE("a span has the load of its own time, once, also days later", "[admin]
 }
 
 TEST_CASE("of many clients the costliest are kept, and the sum of all", "[admin][load]") {
-    LoadHistory loads;
+    LoadSeries loads;
     loads.record(minute(0), {{{}, period_with(minute(0), 100, 1)}}, {});
     const auto span = loads.between(minute(0), minute(1));
-    CHECK(span.clients.size() == LoadHistory::kClientsMax);
+    CHECK(span.clients.size() == LoadSeries::kClientsMax);
     CHECK(span.clients.front().session == SessionId{100});
     CHECK(span.total.requests == 100);
 }

@@ -1,4 +1,4 @@
-#include "admin/metrics/metrics_history.hpp"
+#include "admin/metrics/time_series.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,8 +18,8 @@ std::int64_t floor_to(Interval interval, std::int64_t second) { return second - 
 
 std::size_t slot_of(Interval interval, std::int64_t begin) {
     const auto number = static_cast<std::size_t>(begin / std::to_underlying(interval));
-    return interval == Interval::kSecond ? number % MetricsHistory::kSeconds
-                                         : MetricsHistory::kSeconds + number % MetricsHistory::kMinutes;
+    return interval == Interval::kSecond ? number % TimeSeries::kSeconds
+                                         : TimeSeries::kSeconds + number % TimeSeries::kMinutes;
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ void MetricsPoint::merge(const MetricsPoint& other) {
     seconds += other.seconds;
 }
 
-std::array<MetricsHistory::Entry, 2> MetricsHistory::add(const MetricsPoint& second) {
+std::array<TimeSeries::Entry, 2> TimeSeries::add(const MetricsPoint& second) {
     const auto begin = floor_to(Interval::kMinute, second.begin);
     auto minute = second;
     minute.begin = begin;
@@ -53,7 +53,7 @@ std::array<MetricsHistory::Entry, 2> MetricsHistory::add(const MetricsPoint& sec
     return changed;
 }
 
-bool MetricsHistory::restore(const Entry& stored) {
+bool TimeSeries::restore(const Entry& stored) {
     const auto& [slot, point] = stored;
     const auto interval = slot < kSeconds ? Interval::kSecond : Interval::kMinute;
     if (point.seconds == 0 || point.begin < 0 || floor_to(interval, point.begin) != point.begin) return false;
@@ -62,8 +62,8 @@ bool MetricsHistory::restore(const Entry& stored) {
     return true;
 }
 
-std::vector<std::optional<MetricsPoint>> MetricsHistory::rows(Interval interval, std::size_t count,
-                                                              std::int64_t until) const {
+std::vector<std::optional<MetricsPoint>> TimeSeries::rows(Interval interval, std::size_t count,
+                                                          std::int64_t until) const {
     std::vector<std::optional<MetricsPoint>> rows;
     const auto length = std::to_underlying(interval);
     const auto last = floor_to(interval, until);
@@ -74,14 +74,14 @@ std::vector<std::optional<MetricsPoint>> MetricsHistory::rows(Interval interval,
     return rows;
 }
 
-std::optional<MetricsPoint> MetricsHistory::find(Interval interval, std::int64_t begin) const {
+std::optional<MetricsPoint> TimeSeries::find(Interval interval, std::int64_t begin) const {
     if (begin < 0) return std::nullopt;
     const auto found = points_.find(slot_of(interval, begin));
     if (found == points_.end() || found->second.begin != begin) return std::nullopt;
     return found->second;
 }
 
-std::optional<MetricsPoint> MetricsHistory::find_hour(std::int64_t begin) const {
+std::optional<MetricsPoint> TimeSeries::find_hour(std::int64_t begin) const {
     std::optional<MetricsPoint> hour;
     for (auto at = begin; at < begin + std::to_underlying(Interval::kHour); at += 60) {
         const auto minute = find(Interval::kMinute, at);

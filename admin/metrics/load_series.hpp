@@ -26,7 +26,7 @@ struct SpanLoad {
     AllStages stages{};
 };
 
-class LoadHistory {
+class LoadSeries {
 public:
     static constexpr std::size_t kClientsMax = 24;
     static constexpr std::int64_t kLongPeriodMs = 900'000;

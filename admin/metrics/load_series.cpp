@@ -1,4 +1,4 @@
-#include "admin/metrics/load_history.hpp"
+#include "admin/metrics/load_series.hpp"
 
 #include "base/assert.hpp"
 
@@ -15,7 +15,7 @@ std::int64_t period_of(WallTime time, std::int64_t length_ms) {
 
 void keep_costliest(std::vector<core::ClientLoad>& clients) {
     std::ranges::sort(clients, std::ranges::greater{}, [](const core::ClientLoad& load) { return load.usage.cost; });
-    clients.resize(std::min(clients.size(), LoadHistory::kClientsMax));
+    clients.resize(std::min(clients.size(), LoadSeries::kClientsMax));
     clients.shrink_to_fit();
 }
 
@@ -39,7 +39,7 @@ SpanLoad sum_of(const std::vector<const SpanLoad*>& periods) {
 
 }  // namespace
 
-void LoadHistory::record(WallTime now, const std::array<core::PeriodLoads, 2>& periods, const AllStages& stages) {
+void LoadSeries::record(WallTime now, const std::array<core::PeriodLoads, 2>& periods, const AllStages& stages) {
     if (!known_from_) known_from_ = now;
     for (const auto& period : periods) {
         // After a step of the clock, the core may still report a period that is in long_ already.
@@ -54,7 +54,7 @@ void LoadHistory::record(WallTime now, const std::array<core::PeriodLoads, 2>& p
     age(now);
 }
 
-void LoadHistory::record_stages(WallTime now, const AllStages& stages) {
+void LoadSeries::record_stages(WallTime now, const AllStages& stages) {
     for (std::size_t stage = 0; stage < kStages.size(); ++stage)
         if (stages[stage].count != stages_before_[stage].count)
             short_[period_of(now, core::kLoadPeriodMs)].stages[stage] += stages[stage].since(stages_before_[stage]);
@@ -62,7 +62,7 @@ void LoadHistory::record_stages(WallTime now, const AllStages& stages) {
 }
 
 /// After the clock steps backwards, some periods lie in the future. They are dropped when there are too many.
-void LoadHistory::age(WallTime now) {
+void LoadSeries::age(WallTime now) {
     constexpr std::size_t kShortMax = kShortKeptMs / core::kLoadPeriodMs + 2;
     constexpr std::size_t kLongMax = kLongKeptMs / kLongPeriodMs + 2;
     const auto now_ms = std::to_underlying(now);
@@ -78,7 +78,7 @@ void LoadHistory::age(WallTime now) {
     known_from_ = std::max(*known_from_, WallTime{now_ms - kLongKeptMs});
 }
 
-SpanLoad LoadHistory::between(WallTime from, WallTime until) const {
+SpanLoad LoadSeries::between(WallTime from, WallTime until) const {
     ZABD_ASSERT(from <= until);
     std::vector<const SpanLoad*> touched;
     for (const auto& [periods, length_ms] :

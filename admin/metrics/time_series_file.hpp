@@ -1,4 +1,4 @@
-// Persists the MetricsHistory across restarts, in the file zabd/figures of the data directory.
+// Persists the TimeSeries across restarts, in the file zabd/figures of the data directory.
 //
 // Format    A 64-byte header that begins with kMagic, then a 64-byte point with a checksum for each slot. The file is
 //           sparse, and at most 3 MB.
@@ -10,7 +10,7 @@
 #pragma once
 
 #include "admin/disk_jobs.hpp"
-#include "admin/metrics/metrics_history.hpp"
+#include "admin/metrics/time_series.hpp"
 #include "base/result.hpp"
 
 #include <filesystem>
@@ -23,21 +23,21 @@ class File;
 
 namespace zabd::admin {
 
-class HistoryFile {
+class TimeSeriesFile {
 public:
     static constexpr std::string_view kMagic = "zabd figures 1\n";
 
     /// `jobs` must be destroyed first.
-    HistoryFile(std::filesystem::path path, DiskJobs& jobs);
-    ~HistoryFile();
+    TimeSeriesFile(std::filesystem::path path, DiskJobs& jobs);
+    ~TimeSeriesFile();
 
     /// Reads what earlier runs have written, on the calling thread. Call it once, before write().
-    void open(MetricsHistory& history);
-    void write(const MetricsHistory::Entry& entry);
+    void open(TimeSeries& history);
+    void write(const TimeSeries::Entry& entry);
 
 private:
-    void write_now(const MetricsHistory::Entry& entry);
-    Result<void> write_point(const MetricsHistory::Entry& entry);
+    void write_now(const TimeSeries::Entry& entry);
+    Result<void> write_point(const TimeSeries::Entry& entry);
 
     const std::filesystem::path path_;
     DiskJobs& jobs_;

@@ -17,7 +17,7 @@
 
 namespace zabd::admin {
 
-/// The metrics of a second or a longer interval, in the layout that history_file.hpp stores.
+/// The metrics of a second or a longer interval, in the layout that time_series_file.hpp stores.
 struct MetricsPoint {
     static constexpr float kNone = std::numeric_limits<float>::quiet_NaN();
 
@@ -48,7 +48,7 @@ static_assert(sizeof(MetricsPoint) == 64);
 /// Length of a row, in seconds.
 enum class Interval : std::int64_t { kSecond = 1, kMinute = 60, kHour = 3600 };
 
-class MetricsHistory {
+class TimeSeries {
 public:
     static constexpr std::size_t kSeconds = 3600;
     static constexpr std::size_t kMinutes = std::size_t{31} * 24 * 60;

@@ -1,4 +1,4 @@
-#include "admin/metrics/metrics_history.hpp"
+#include "admin/metrics/time_series.hpp"
 
 #include "tests/catch.hpp"
 
@@ -22,7 +22,7 @@ std::vector<std::optional<float>> ops(const std::vector<std::optional<MetricsPoi
 using Ops = std::vector<std::optional<float>>;
 
 TEST_CASE("rows are the intervals up to a time, from the first with samples on", "[admin][history]") {
-    MetricsHistory history;
+    TimeSeries history;
     CHECK(history.rows(Interval::kSecond, 10, kFiguresBegin).empty());
     history.add(second(kFiguresBegin, 4));
     history.add(second(kFiguresBegin + 2, 6));
@@ -53,7 +53,7 @@ TEST_CASE("rows are the intervals up to a time, from the first with samples on",
 }
 
 TEST_CASE("seconds are kept for an hour, and minutes for 31 days", "[admin][history]") {
-    MetricsHistory history;
+    TimeSeries history;
     constexpr std::int64_t kMonth = 31 * 24 * kHour;
     history.add(second(kFiguresBegin, 1));
     history.add(second(kFiguresBegin + kHour, 2));
@@ -61,11 +61,11 @@ TEST_CASE("seconds are kept for an hour, and minutes for 31 days", "[admin][hist
     CHECK(ops(history.rows(Interval::kMinute, 1, kFiguresBegin)) == Ops{1});
     history.add(second(kFiguresBegin + kMonth, 3));
     CHECK(ops(history.rows(Interval::kMinute, 1, kFiguresBegin)).empty());
-    CHECK(ops(history.rows(Interval::kMinute, MetricsHistory::kMinutes, kFiguresBegin + kMonth)).front() == 2);
+    CHECK(ops(history.rows(Interval::kMinute, TimeSeries::kMinutes, kFiguresBegin + kMonth)).front() == 2);
 }
 
 TEST_CASE("a wrong clock loses no other points", "[admin][history]") {
-    MetricsHistory history;
+    TimeSeries history;
     history.add(second(kFiguresBegin, 1));
     history.add(second(7, 2));  // the machine started without a clock
     history.add(second(kFiguresBegin + 1, 3));
@@ -92,9 +92,9 @@ TEST_CASE("averages are weighted, and peaks are kept", "[admin][history]") {
 }
 
 TEST_CASE("stored points go back to their slots, and to no other", "[admin][history]") {
-    MetricsHistory before;
+    TimeSeries before;
     const auto stored = before.add(second(kFiguresBegin + 65, 8));
-    MetricsHistory after;
+    TimeSeries after;
     for (const auto& entry : stored) {
         CHECK_FALSE(after.restore({entry.slot + 1, entry.point}));
         CHECK(after.restore(entry));
