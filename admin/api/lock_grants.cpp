@@ -67,7 +67,7 @@ wire::AclList lock_acl(Body& body, const Caller& caller) {
 /// Runs recipes/lock_algorithm.hpp for one request.
 class GrantRequest {
 public:
-    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, Worker worker,
+    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, WorkerName worker,
                  recipes::LockOptions options)
         : services_(services),
           call_(call),
@@ -190,7 +190,7 @@ private:
     const Call& call_;
     std::string path_;
     recipes::Purpose purpose_;
-    Worker worker_;
+    WorkerName worker_;
     recipes::LockOptions options_;
     std::shared_ptr<client::Client> owner_;  // the attached session; released before each wait
     SessionId session_ = SessionId::kNone;
@@ -203,7 +203,7 @@ private:
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
-    const Worker worker = body.text("identifier");
+    const WorkerName worker = body.text("identifier");
     GrantRequest request(
         services, call, election ? recipes::Purpose::kLatch : recipes::Purpose::kLock, worker,
         {.identifier = worker.value_or(call.request.remote_address), .acl = lock_acl(body, call.caller)});
@@ -222,7 +222,7 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto decimal = parse_number<std::uint64_t>(parameters.text("token").value_or(""));
     const auto token = decimal ? Zxid{*decimal} : parameters.zxid("token");
-    const Worker worker(parameters.text("identifier"));
+    const WorkerName worker(parameters.text("identifier"));
     parameters.finish();
     const auto owner = co_await services.sessions.attach(call);
     try {

@@ -62,7 +62,7 @@ std::string tag_of(const std::string& name) {
 }
 
 /// 0.6.0 has not tagged its nodes, so there the data decide.
-asio::awaitable<std::vector<ContenderNodes>> contenders_of(client::Handle owner, std::string path, Worker worker) {
+asio::awaitable<std::vector<ContenderNodes>> contenders_of(client::Handle owner, std::string path, WorkerName worker) {
     constexpr std::size_t kUuidAt = 3, kMarkAt = 8;
     const auto all = co_await own_contenders(owner, path);
     std::vector<ContenderNodes> own;
@@ -88,7 +88,7 @@ client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
 /// Returns the new contender's path, or an empty one if the reply was lost. Handle::create_twins() is unsuitable: after
 /// a failure it deletes the node in the background, when a retry may already hold the lock with it.
 asio::awaitable<std::string> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                              Worker worker, recipes::LockOptions options) {
+                                              WorkerName worker, recipes::LockOptions options) {
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
     guid[14] = '4';
@@ -123,7 +123,7 @@ asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner
 }  // namespace
 
 asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                            Worker worker, recipes::LockOptions options) {
+                                            WorkerName worker, recipes::LockOptions options) {
     std::string created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await contenders_of(owner, path, worker);
@@ -162,7 +162,7 @@ asio::awaitable<void> LockClaim::leave(client::Handle owner, bool is_behind) con
         co_await release_lock(owner, std::string(znode::parent_path(node())), stat->czxid);
 }
 
-asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Worker worker) {
+asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker) {
     auto outcome = WaitEnded::kNoNode;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await contenders_of(owner, path, worker);

@@ -26,13 +26,13 @@
 namespace zabd::admin {
 
 /// The identifier that a caller has given. nullopt: none.
-using Worker = std::optional<std::string>;
+using WorkerName = std::optional<std::string>;
 
 class LockClaim {
 public:
     /// Finds the worker's node, or creates it with the identifier and ACL of `options`. For recipes::enter_queue().
     [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
-                                                                 recipes::Purpose purpose, Worker worker,
+                                                                 recipes::Purpose purpose, WorkerName worker,
                                                                  recipes::LockOptions options);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
     [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, recipes::QueuePlace place) const;
@@ -53,6 +53,6 @@ private:
 
 enum class WaitEnded : std::uint8_t { kYes, kNoNode, kHolds };
 /// Deletes the worker's node, unless it is first: a late request must not release a later grant.
-[[nodiscard]] boost::asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Worker worker);
+[[nodiscard]] boost::asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker);
 
 }  // namespace zabd::admin
