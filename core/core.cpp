@@ -54,12 +54,12 @@ Core::TimeSlice Core::step(const Input& input, Outputs& out) {
 
 void Core::prefetch(std::string_view frames, std::span<const ConnectionId> senders) const {
     for (const auto sender : senders) impl_->clients_.connections().prefetch_client(sender);
-    prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
+    prefetch_for_requests(frames, impl_->pipeline_.machine().state().tree, impl_->pipeline_.proposer().overlay());
 }
 
 void Core::prefetch(std::span<const LogRecovered> records) const {
     if (!impl_->pipeline_.standalone()) return;  // a member applies them only when it has a leader
-    znode::Prefetch nodes(impl_->pipeline_.state().tree);
+    znode::Prefetch nodes(impl_->pipeline_.machine().state().tree);
     for (const auto& record : records) nodes.add_transaction(record.txn.view());
     nodes.run();
 }

@@ -22,7 +22,7 @@ Peers::Bounds packet_bounds(const Options& options) {
 CoreImpl::CoreImpl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(
-          options_, work_, std::move(recovered),
+          {options_, memory_budget_, sessions_, work_, meter_, log_times_}, std::move(recovered),
           [this](std::string_view txn, Outputs& out) {
               router_.applying(txn.size());
               clients_.order().answer_before(txn, out);
@@ -48,7 +48,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     const auto passed = started_ ? time.now.monotonic - now_.monotonic : znode::Reaper::kUnknownTime;
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
-    pipeline_.meter().set_time(now_);
+    meter_.set_time(now_);
     clients_.on(time.send_buffers, out);
     if (!started_) start(out);
     work_.grant(options_.work_per_step);
@@ -57,13 +57,13 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     router_.update_windows();
     election_.report_if_due(out);
     const auto served = upkeep_.time_passed(out);
-    reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = served});
+    reaper_.time_passed(pipeline_.machine().state().tree, now_.wall, {.all = passed, .served = served});
     clients_.time_passed(out);
     upkeep_.check_deadlines(out);
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
-    pipeline_.update_memory_budget(out);
-    progress_.measure(pipeline_.zab().uptime(), pipeline_.zxid_applied(),
+    memory_budget_.time_passed(now_.monotonic, pipeline_.zab(), pipeline_.machine(), out);
+    progress_.measure(pipeline_.zab().uptime(), pipeline_.machine().zxid_applied(),
                       role_.serving() && (pipeline_.zab().in_flight() != 0 || router_.window().writes() != 0));
 }
 
@@ -102,7 +102,7 @@ void CoreImpl::run(Stage stage, Outputs& out) {
     const auto quarter = half / 2 + 1;
     switch (stage) {
         case Stage::kTransactions:
-            work_.grant(pipeline_.is_consistent() ? half : 2 * half);
+            work_.grant(pipeline_.machine().is_consistent() ? half : 2 * half);
             pipeline_.run_deferred(out);
             break;
         case Stage::kLearners:
@@ -132,11 +132,11 @@ void CoreImpl::start(Outputs& out) {
     started_ = true;
     started_at_ = now_.monotonic;
     role_.start();
-    if (!pipeline_.standalone()) pipeline_.sessions().join_ensemble();
+    if (!pipeline_.standalone()) sessions_.join_ensemble();
     clients_.handshakes().begin_session_ids();
     // An ephemeral whose session is not open would stay for ever. Our own history never has one.
-    pipeline_.state().tree.for_each_ephemeral_owner(
-        [&](SessionId owner) { ZABD_ASSERT(pipeline_.sessions().table().is_open(owner)); });
+    pipeline_.machine().state().tree.for_each_ephemeral_owner(
+        [&](SessionId owner) { ZABD_ASSERT(sessions_.table().is_open(owner)); });
     pipeline_.step_zab(zab::Start{now_.wall}, out);
     pipeline_.put_checkpoint(out);
 }
@@ -153,8 +153,8 @@ void CoreImpl::submit_reaping(std::string_view path, Outputs& out) {
 void CoreImpl::reap(Outputs& out) {
     while (may_reap() && work_.may_continue(WorkKind::kReaping)) {
         const auto path =
-            reaper_.next(pipeline_.state().tree, now_,
-                         {.proposed = pipeline_.zab().zxid_proposed(), .applied = pipeline_.zxid_applied()});
+            reaper_.next(pipeline_.machine().state().tree, now_,
+                         {.proposed = pipeline_.zab().zxid_proposed(), .applied = pipeline_.machine().zxid_applied()});
         if (!path) return;
         const auto zxid = pipeline_.zab().next_zxid();
         submit_reaping(*path, out);
@@ -182,7 +182,7 @@ void CoreImpl::on(const LineChecked& checked, Outputs& out) {
     peers_.send(link, {wire::PacketType::kLineChecked, Zxid{number}, Bytes::copy_of(objection)}, out);
 }
 
-// --- the log and snapshots -------------------------------------------------------------------------------------------
+// --- the log, snapshots and memory -----------------------------------------------------------------------------------
 
 void CoreImpl::on(const LogRecovered& recovered, Outputs& out) {
     ZABD_ASSERT(!started_);
@@ -197,16 +197,21 @@ void CoreImpl::on(const PeerBytes& bytes, Outputs& out) {
     pipeline_.make_consistent(out);
     pipeline_.evict_tree();
     clients_.handshakes().time_passed(out);  // ends read-only mode at once, before a read finds no tree
-    out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.zxid_applied(),
+    out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.machine().zxid_applied(),
                                  "the snapshot does not fit beside our tree, which is now only on disk"});
 }
 
 void CoreImpl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
-    first_in_line_.skip_to(pipeline_.zxid_applied());
+    first_in_line_.skip_to(pipeline_.machine().zxid_applied());
     clients_.state_replaced(out);
     shared_watches_.skipped(out);
     pipeline_.step_zab(installed, out);
+}
+
+void CoreImpl::on(const MemoryLeft& left, Outputs&) {
+    memory_left_ = left;
+    memory_budget_.set_own_capacity(pipeline_.machine().memory_bytes() + left.free_bytes);
 }
 
 // --- what the pipeline hands back ------------------------------------------------------------------------------------
@@ -229,7 +234,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     if (role_.serving()) {
         role_.stop_serving();
         router_.stop_serving();
-        pipeline_.sessions().stop_serving();
+        sessions_.stop_serving();
         clients_.handshakes().leader_lost();
         read_barriers_.leader_lost();
         reaper_.leader_lost();
@@ -248,7 +253,7 @@ void CoreImpl::applied(const Applied& applied, Outputs& out) {
     const auto& header = applied.header;
     clients_.remember_events(applied);
     if (applied.exact) {
-        first_in_line_.applied(header, pipeline_.changes().triggers, pipeline_.state().tree);
+        first_in_line_.applied(header, pipeline_.machine().changes().triggers, pipeline_.machine().state().tree);
     } else {
         first_in_line_.skip_to(header.zxid);
     }
@@ -266,11 +271,11 @@ void CoreImpl::applied(const Applied& applied, Outputs& out) {
 
 void CoreImpl::assert_step_complete() {
     ZABD_ASSERT(!pipeline_.has_pending_outputs());
-    ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.has_unapplied());
+    ZABD_ASSERT(pipeline_.machine().is_consistent() || pipeline_.has_unapplied());
     ZABD_ASSERT(!clients_.read_only().active() || !role_.serving());
     ZABD_ASSERT(!clients_.replies().has_closed());
     ZABD_ASSERT(stages_left_.empty());
-    const std::pair position(pipeline_.machine().replacements(), pipeline_.zxid_applied());
+    const std::pair position(pipeline_.machine().replacements(), pipeline_.machine().zxid_applied());
     ZABD_ASSERT(position >= last_position_);
     last_position_ = position;
 }

@@ -70,6 +70,7 @@ struct CoreImpl {
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const Backpressure& pressure, Outputs&) { router_.on(pressure); }
     void on(const FilesChecked& checked, Outputs&) { election_.on(checked); }
+    void on(const MemoryLeft& left, Outputs&);
     void on(const PlaintextPort& port, Outputs&) { election_.on(port); }
     // The operator.
     void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
@@ -100,20 +101,26 @@ struct CoreImpl {
     Now now_;
     Status status_;  // its counters
     Work work_;
+    QueueMeter meter_;
+    LogTimes log_times_;
+    MemoryLeft memory_left_;
+    StateMemoryBudget memory_budget_{options_.zab.self, options_.state_bytes_max};
+    session::Tracker sessions_{options_.zab.self, options_.zab.tick};
     Pipeline pipeline_;
-    CoreContext context_{options_, now_, pipeline_, pipeline_.sessions(), pipeline_.meter(), status_, work_};
-    EnsembleContext ensemble_{options_, now_, pipeline_, pipeline_.sessions(), pipeline_.meter(), status_, work_};
+    /// Each part copies it, with the access that its constructor asks for.
+    EnsembleContext context_{options_,  now_,      memory_left_, memory_budget_, log_times_,
+                             pipeline_, sessions_, meter_,       status_,        work_};
     ClientCallbacks callbacks_;
-    MemberRole role_{ensemble_};
-    ElectionMessages election_{ensemble_};
+    MemberRole role_{context_};
+    ElectionMessages election_{context_};
     Peers peers_;
-    RequestRouter router_{ensemble_, callbacks_, role_, peers_};
-    SessionUpkeep upkeep_{ensemble_, callbacks_, role_, router_};
-    ZabOutputs zab_outputs_{ensemble_, election_, peers_, router_};
+    RequestRouter router_{context_, callbacks_, role_, peers_};
+    SessionUpkeep upkeep_{context_, callbacks_, role_, router_};
+    ZabOutputs zab_outputs_{context_, election_, peers_, router_};
     Clients clients_{context_, PipelineThrottle(pipeline_), role_, router_};
-    ReadBarriers read_barriers_{ensemble_, role_, router_};
+    ReadBarriers read_barriers_{context_, role_, router_};
     SharedWatches shared_watches_{context_};
-    znode::FirstInLine first_in_line_{pipeline_.zxid_applied()};
+    znode::FirstInLine first_in_line_{pipeline_.machine().zxid_applied()};
     znode::Reaper reaper_;
     WriteProgress progress_;
 

@@ -49,7 +49,7 @@ std::optional<std::string> keeper_node(std::string_view path, const CoreContext&
 }
 
 std::optional<std::string_view> misleading_keeper_node(const Pipeline& pipeline) {
-    const auto& tree = pipeline.state().tree;
+    const auto& tree = pipeline.machine().state().tree;
     const auto supported = why_unsupported(pipeline).empty() ? wire::kFeatureFlags : std::string_view();
     if (const auto* flags = tree.find(wire::kFeatureFlagsPath))
         return has_flags_beyond(flags->data.view(), supported) ? std::optional(wire::kFeatureFlagsPath) : std::nullopt;

@@ -1,4 +1,4 @@
-// When each transaction was given to this server's log, and when it became durable there.
+// When each transaction was given to this server's log, and when it became durable there. No decision depends on it.
 //
 // Use       The caller reports every record in log order, and every truncation. A record's times are kept until it is
 //           applied. Records that were in the log at the start have no times, and do not change of_applied().
@@ -36,7 +36,6 @@ public:
     }
     /// The log's reports wait for the checkpoint, until the next durable().
     void delay(Instant now) { delayed_since_ = delayed_since_.value_or(now); }
-    [[nodiscard]] bool delayed() const { return delayed_since_.has_value(); }
     /// The records after `up_to` are cut from the log.
     void truncated(Zxid up_to) {
         while (!times_.empty() && times_.back().zxid > up_to) times_.pop_back();

@@ -31,24 +31,25 @@ void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree&
 
 }  // namespace
 
-Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnApplying on_applying,
-                   OnApplied on_applied, OnOutput on_output)
-    : options_(options),
-      work_(work),
-      sessions_(options.zab.self, options.zab.tick),
-      machine_(options, work, sessions_, {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid},
-               recovered.fresh),
-      zab_(with_zookeeper_delay(options.zab, rotation_time(options), sessions_.table()),
+Pipeline::Pipeline(const Shared& shared, Recovered recovered, OnApplying on_applying, OnApplied on_applied,
+                   OnOutput on_output)
+    : options_(shared.options),
+      work_(shared.work),
+      meter_(shared.meter),
+      log_times_(shared.log_times),
+      machine_(options_, work_, shared.sessions,
+               {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid}, recovered.fresh),
+      zab_(with_zookeeper_delay(options_.zab, rotation_time(options_), shared.sessions.table()),
            {.applied = recovered.zxid,
             .log_begin = recovered.log_begin,
             .hard_state = recovered.hard_state,
             .epoch_ends = std::move(recovered.epoch_ends)}),
-      standalone_(options.zab.standalone()),
-      proposer_(options, work, machine_, sessions_),
+      standalone_(options_.zab.standalone()),
+      proposer_(options_, work_, machine_, shared.sessions, shared.memory_budget),
       on_applying_(std::move(on_applying)),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {
-    if (zab_.hard_state().mixed_since(zxid_applied())) machine_.accept_zookeeper_passwords();
+    if (zab_.hard_state().mixed_since(machine_.zxid_applied())) machine_.accept_zookeeper_passwords();
 }
 
 // --- into the log ----------------------------------------------------------------------------------------------------
@@ -79,6 +80,7 @@ void Pipeline::on(const LogRecovered& recovered, Outputs& out) {
 }
 
 void Pipeline::on(const LogDurable& durable, Outputs& out) {
+    log_reports_delayed_ = false;
     log_times_.durable(durable.up_to, now_);
     meter_.durable(durable.up_to, zab::records_between(zab_.zxid_durable(), zab_.zxid_proposed()));
     step_zab(durable, out);
@@ -92,7 +94,7 @@ void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
 }
 
 void Pipeline::run_deferred(Outputs& out) {
-    if (pace_ == Pace::kOnePerStep && is_consistent()) work_.grant(1);
+    if (pace_ == Pace::kOnePerStep && machine_.is_consistent()) work_.grant(1);
     execute_all(true, out);
 }
 
@@ -132,7 +134,7 @@ void Pipeline::execute(zab::Output&& output, Outputs& out) {
         meter_.logged();
         if (meter_.wants_sample() && zab_.serving())
             meter_.sample(append_to_log->zxid, append_to_log->txn.view(), zab_.role() != zab::Role::kLeading);
-        if (zab_.serving() && zab_.role() == zab::Role::kFollowing) ++proposals_received_;
+        if (zab_.serving() && zab_.role() == zab::Role::kFollowing) meter_.proposal_received();
         out.items.emplace_back(std::move(*append_to_log));
     } else if (auto* role = std::get_if<zab::RoleChanged>(&output)) {
         ZABD_ASSERT(!role->serving || !machine_.evicted());
@@ -155,15 +157,16 @@ void Pipeline::execute(zab::Output&& output, Outputs& out) {
 
 bool Pipeline::can_apply() const {
     const auto learns = [this] { return zab_.role() == zab::Role::kFollowing || zab_.role() == zab::Role::kObserving; };
-    return has_unapplied() && !(log_times_.delayed() && is_consistent() && learns());
+    return has_unapplied() && !(log_reports_delayed_ && machine_.is_consistent() && learns());
 }
 
 void Pipeline::apply_while_work_is_left(Outputs& out) {
     if (!has_unapplied()) return;
     meter_.begin_run(unapplied_.queue().size());
-    while (can_apply() && (pace_ != Pace::kNone || !is_consistent()) && work_.may_continue(WorkKind::kTransactions)) {
+    while (can_apply() && (pace_ != Pace::kNone || !machine_.is_consistent()) &&
+           work_.may_continue(WorkKind::kTransactions)) {
         if (prefetched_ == 0) {
-            prefetch_for_transactions(unapplied_, state().tree);
+            prefetch_for_transactions(unapplied_, machine_.state().tree);
             prefetched_ = std::min(unapplied_.queue().size(), znode::Prefetch::kPathsMax);
         }
         --prefetched_;
@@ -173,17 +176,18 @@ void Pipeline::apply_while_work_is_left(Outputs& out) {
 }
 
 void Pipeline::make_consistent(Outputs& out) {
-    if (is_consistent()) return;
+    if (machine_.is_consistent()) return;
     const bool nested = std::exchange(executing_, true);
-    while (!is_consistent()) apply_next(out);
+    while (!machine_.is_consistent()) apply_next(out);
     executing_ = nested;
     if (!nested) execute_all(false, out);
 }
 
 void Pipeline::apply_next(Outputs& out) {
     ZABD_ASSERT(executing_);  // so the callbacks cannot make this apply another one
-    if (const auto& next = unapplied_.queue().front(); is_consistent()) {
-        if (next.zxid > zab_.zxid_durable()) unlogged_.add(next.zxid, {zxid_applied(), state().tree.digest()});
+    if (const auto& next = unapplied_.queue().front(); machine_.is_consistent()) {
+        if (next.zxid > zab_.zxid_durable())
+            unlogged_.add(next.zxid, {machine_.zxid_applied(), machine_.state().tree.digest()});
         on_applying_(next.txn.view(), out);
     }
     const auto applied = machine_.apply(unapplied_.queue().front(), zab_.hard_state(), out);
@@ -191,7 +195,7 @@ void Pipeline::apply_next(Outputs& out) {
     log_times_.applied(applied.header.zxid);
     proposer_.applied(applied.header);
     on_applied_(applied, out);
-    ZABD_ASSERT(zxid_applied() == applied.header.zxid);
+    ZABD_ASSERT(machine_.zxid_applied() == applied.header.zxid);
     unapplied_.pop();  // only now: the changes point into its bytes
     if (auto role = unapplied_.take_role_if_due()) on_output_(std::move(*role), out);
 }
@@ -200,20 +204,13 @@ void Pipeline::apply_next(Outputs& out) {
 
 void Pipeline::set_config(WallTime time) {
     const auto members = zab_.members().in_force();
-    if (members.version() > std::max(zxid_applied(), start_of(zab_.hard_state().current_epoch)))
+    if (members.version() > std::max(machine_.zxid_applied(), start_of(zab_.hard_state().current_epoch)))
         return;  // their transaction is still to be applied
     machine_.set_config(members.text, time);
 }
 
-void Pipeline::update_memory_budget(Outputs& out) {
-    constexpr Millis kPause{20};
-    if (now_ < memory_due_) return;
-    memory_due_ = now_ + kPause;
-    proposer_.update_memory_budget(zab_, out);
-}
-
 DigestSample Pipeline::durable_state() const {
-    return unlogged_.last_durable_state().value_or(DigestSample{zxid_applied(), machine_.stats().digest});
+    return unlogged_.last_durable_state().value_or(DigestSample{machine_.zxid_applied(), machine_.stats().digest});
 }
 
 void Pipeline::put_checkpoint(Outputs& out) {
@@ -243,6 +240,7 @@ void Pipeline::finish_replacement() {
     ZABD_ASSERT(!has_unapplied());
     proposer_.discard();
     machine_.finish_replacement();
+    log_reports_delayed_ = false;
     log_times_.clear();
     if (zab_.hard_state().mixed()) machine_.accept_zookeeper_passwords();
 }
@@ -251,9 +249,9 @@ void Pipeline::check_invariants() const {
     machine_.check_invariants();
     proposer_.check_invariants();
     ZABD_ASSERT(proposer_.in_flight().size() <= zab_.in_flight() + unapplied_.queue().size());
-    ZABD_ASSERT(is_consistent() || has_unapplied());
+    ZABD_ASSERT(machine_.is_consistent() || has_unapplied());
     if (machine_.awaits_replacement()) return;
-    ZABD_ASSERT(zxid_applied() <= zab_.zxid_committed());
+    ZABD_ASSERT(machine_.zxid_applied() <= zab_.zxid_committed());
     ZABD_ASSERT(durable_state().zxid <= zab_.zxid_durable());
     ZABD_ASSERT(unlogged_.empty() || zab_.role() != zab::Role::kLeading);
     ZABD_ASSERT(proposer_.zxid_prepared() <= zab_.zxid_proposed());

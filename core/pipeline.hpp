@@ -26,6 +26,7 @@
 #include "core/queue_meter.hpp"
 #include "core/recovered.hpp"
 #include "core/state_machine.hpp"
+#include "core/state_memory_budget.hpp"
 #include "core/work.hpp"
 #include "session/tracker.hpp"
 #include "zab/events.hpp"
@@ -115,12 +116,21 @@ class Pipeline {
 public:
     /// Called with each encoded transaction, in the state just before it.
     using OnApplying = std::function<void(std::string_view txn, Outputs& out)>;
+    /// Called after each transaction, or slice of one. Meanwhile StateMachine::changes() is valid.
     using OnApplied = std::function<void(const Applied& applied, Outputs& out)>;
     /// Called for the outputs of zab that do not concern the history: links, roles, sessions.
     using OnOutput = std::function<void(zab::Output&& output, Outputs& out)>;
 
-    /// `options` and `work` outlive this.
-    Pipeline(const Options& options, Work& work, Recovered recovered, OnApplying on_applying, OnApplied on_applied,
+    /// What the pipeline shares with the rest of the core. All of it outlives the pipeline.
+    struct Shared {
+        const Options& options;
+        const StateMemoryBudget& memory_budget;
+        session::Tracker& sessions;  // empty: it gets the recovered sessions
+        Work& work;
+        QueueMeter& meter;  // the pipeline only reports to these two
+        LogTimes& log_times;
+    };
+    Pipeline(const Shared& shared, Recovered recovered, OnApplying on_applying, OnApplied on_applied,
              OnOutput on_output);
 
     /// The time that zab gets with its inputs from now on.
@@ -137,25 +147,24 @@ public:
     void submit(const Requester& requester, const Proposer::Operation& operation, Outputs& out);
     /// This server has lost the leadership: forget its proposals in flight. They may still be committed, or not.
     void discard_proposals() { proposer_.discard(); }
+    [[nodiscard]] bool may_prepare() const { return !proposals_paused_ && proposer_.may_prepare(); }
     /// Meanwhile may_prepare() is false.
     void pause_proposals(bool paused) { proposals_paused_ = paused; }
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return proposer_.may_reconfig(requester); }
+    [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 
     // --- the log ---
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogReportsDelayed& delayed, Outputs& out) {
+        log_reports_delayed_ = true;
         log_times_.delay(now_);
         step_zab(delayed, out);
     }
     void on(const LogSpaceLeft& space, Outputs& out);
     /// The other inputs from storage concern only zab.
     void on(const zab::Input& input, Outputs& out) { step_zab(input, out); }
-    [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
-    [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
-    [[nodiscard]] QueueMeter& meter() { return meter_; }
-    [[nodiscard]] const QueueMeter& meter() const { return meter_; }
 
     // --- the state ---
     /// Transactions wait to be applied.
@@ -173,19 +182,10 @@ public:
     /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
     /// this for itself, and the node is no part of the digest.
     void set_config(WallTime time);
-    /// Follows the memory of the voters and of the state.
-    void update_memory_budget(Outputs& out);
-    void on(const MemoryLeft& left, Outputs&) {
-        memory_ = left;
-        proposer_.on(left);
-    }
     void on(const Compact& slice, Outputs& out) { machine_.compact(slice.nodes, out); }
-    [[nodiscard]] const MemoryLeft& memory() const { return memory_; }
     /// The last state that was applied and is durable in our log.
     [[nodiscard]] DigestSample durable_state() const;
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
-    [[nodiscard]] session::Tracker& sessions() { return sessions_; }
-    [[nodiscard]] const session::Tracker& sessions() const { return sessions_; }
 
     // --- the checkpoint ---
     void on(const FlushImages&, Outputs& out) {
@@ -209,15 +209,6 @@ public:
         return abandoned_ ? Residence::kAbandoned : machine_.evicted() ? Residence::kEvicted : Residence::kInMemory;
     }
 
-    // --- what clients' requests ask of proposer() and machine() ---
-    [[nodiscard]] bool may_prepare() const { return !proposals_paused_ && proposer_.may_prepare(); }
-    [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
-    [[nodiscard]] bool is_consistent() const { return machine_.is_consistent(); }
-    [[nodiscard]] Zxid zxid_applied() const { return machine_.zxid_applied(); }
-    [[nodiscard]] const znode::State& state() const { return machine_.state(); }
-    /// Valid during on_applied.
-    [[nodiscard]] const znode::Changes& changes() const { return machine_.changes(); }
-
     void check_invariants() const;
 
 private:
@@ -230,7 +221,8 @@ private:
 
     const Options& options_;
     Work& work_;
-    session::Tracker sessions_;
+    QueueMeter& meter_;
+    LogTimes& log_times_;
     StateMachine machine_;
     zab::QuorumPeer zab_;
     bool standalone_;
@@ -239,20 +231,16 @@ private:
     OnApplied on_applied_;
     OnOutput on_output_;
     Instant now_{};
-    Instant memory_due_{};
-    MemoryLeft memory_;
-    LogTimes log_times_;
-    QueueMeter meter_;
     Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being executed
     bool executing_ = false;
     bool abandoned_ = false;
     bool proposals_paused_ = false;
-    Unapplied unapplied_;           // while the state is inconsistent, the first one is half applied
-    std::size_t prefetched_ = 0;    // so many of them have their nodes in the cache
-    bool deliveries_held_ = false;  // as zab was last told
+    bool log_reports_delayed_ = false;  // by the checkpoint, until the next LogDurable
+    Unapplied unapplied_;               // while the state is inconsistent, the first one is half applied
+    std::size_t prefetched_ = 0;        // so many of them have their nodes in the cache
+    bool deliveries_held_ = false;      // as zab was last told
     Pace pace_ = Pace::kFull;
-    std::uint64_t proposals_received_ = 0;  // by a follower, while it serves
 };
 
 }  // namespace zabd::core

@@ -14,14 +14,15 @@ znode::WriteContext write_context(const Requester& requester, Zxid zxid) {
 
 }  // namespace
 
-Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions)
+Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions,
+                   const StateMemoryBudget& memory_budget)
     : options_(options),
       work_(work),
       machine_(machine),
       sessions_(sessions),
+      memory_budget_(memory_budget),
       preparer_(machine.state(), options.prepare),
-      log_space_(options.log_reserve_bytes),
-      memory_budget_(options.zab.self, options.state_bytes_max) {}
+      log_space_(options.log_reserve_bytes) {}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
@@ -97,15 +98,10 @@ void Proposer::discard() {
     in_flight_ = {};
 }
 
-// --- disk space and memory -------------------------------------------------------------------------------------------
+// --- disk space ------------------------------------------------------------------------------------------------------
 
 bool Proposer::has_log_space(LogUse use, std::uint64_t txn_bytes) const {
     return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);
-}
-
-void Proposer::update_memory_budget(const zab::QuorumPeer& zab, Outputs& out) {
-    memory_budget_.update(zab);
-    memory_budget_.warn_if_short(machine_.memory_bytes(), out);
 }
 
 void Proposer::check_invariants() const {

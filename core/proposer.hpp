@@ -106,7 +106,8 @@ public:
     using Operation = std::variant<Write, Reconfig, Refusal, CreateSession, CloseSession>;
 
     /// All arguments outlive this.
-    Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions);
+    Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions,
+             const StateMemoryBudget& memory_budget);
 
     /// The state with the proposals in flight is known, so that another one can be prepared.
     [[nodiscard]] bool may_prepare() const { return machine_.is_consistent() && !in_flight_.last_is_unlisted(); }
@@ -142,10 +143,6 @@ public:
     }
     [[nodiscard]] bool awaits_log_space() const { return log_space_.lacks_allocation(batched_log_bytes()); }
     [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
-    void on(const MemoryLeft& left) { memory_budget_.set_own_capacity(machine_.memory_bytes() + left.free_bytes); }
-    /// Follows the memory of the voters, and warns if the state comes close to it.
-    void update_memory_budget(const zab::QuorumPeer& zab, Outputs& out);
-    [[nodiscard]] const StateMemoryBudget& memory_budget() const { return memory_budget_; }
 
     void check_invariants() const;
 
@@ -166,10 +163,10 @@ private:
     Work& work_;
     const StateMachine& machine_;
     session::Tracker& sessions_;
+    const StateMemoryBudget& memory_budget_;
     znode::Preparer preparer_;
     Proposals in_flight_;
     LogSpace log_space_;
-    StateMemoryBudget memory_budget_;
     std::string txn_;  // the last one prepared
     std::uint64_t count_ = 0;
 };

@@ -23,6 +23,7 @@ public:
         now_ = now;
     }
     [[nodiscard]] const QueueStats& stats() const { return stats_; }
+    [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
 
     // --- clients' requests ---
     void held(std::size_t count) { stats_.held.add(count); }
@@ -49,6 +50,8 @@ public:
     // --- transactions ---
     void prepared(std::size_t changes) { stats_.changes_queued += changes; }
     void logged() { ++stats_.logged; }
+    /// By a follower, while it serves.
+    void proposal_received() { ++proposals_received_; }
     [[nodiscard]] bool wants_sample() const { return !sample_; }
     /// Follows a transaction that was just given to the log. `received`: from a leader.
     void sample(Zxid zxid, std::string_view txn, bool received);
@@ -98,6 +101,7 @@ private:
     Run run_;
     std::optional<Sample> sample_;
     QueueStats stats_;
+    std::uint64_t proposals_received_ = 0;
 };
 
 }  // namespace zabd::core

@@ -5,7 +5,16 @@
 
 namespace zabd::core {
 
-void StateMemoryBudget::update(const zab::QuorumPeer& zab) {
+void StateMemoryBudget::time_passed(Instant now, const zab::QuorumPeer& zab, const StateMachine& machine,
+                                    Outputs& out) {
+    constexpr Millis kInterval{20};
+    if (now < update_at_) return;
+    update_at_ = now + kInterval;
+    find_smallest_voter(zab);
+    warn_if_short(machine.memory_bytes(), out);
+}
+
+void StateMemoryBudget::find_smallest_voter(const zab::QuorumPeer& zab) {
     smallest_ = self_;
     bytes_max_ = own_bytes_max_;
     others_capacity_ = MemoryLeft::kUnlimited;

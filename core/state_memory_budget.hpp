@@ -10,8 +10,10 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/time.hpp"
 #include "core/inputs.hpp"
 #include "core/outputs.hpp"
+#include "core/state_machine.hpp"
 #include "wire/member_report.hpp"
 #include "zab/quorum_peer.hpp"
 
@@ -27,8 +29,8 @@ public:
     StateMemoryBudget(ServerId self, std::uint64_t own_bytes_max)
         : self_(self), own_bytes_max_(own_bytes_max), smallest_(self), bytes_max_(own_bytes_max) {}
 
-    /// Finds the smallest voter anew.
-    void update(const zab::QuorumPeer& zab);
+    /// With each batch of inputs. Follows the memory of the voters, and warns if the state comes close to it.
+    void time_passed(Instant now, const zab::QuorumPeer& zab, const StateMachine& machine, Outputs& out);
     void set_own_capacity(std::uint64_t bytes) { own_capacity_ = bytes; }
     [[nodiscard]] std::uint64_t capacity() const { return std::min(own_capacity_, others_capacity_); }
     /// The smallest voter's budget. 0: any.
@@ -39,9 +41,11 @@ public:
     [[nodiscard]] std::string why_full(std::uint64_t state_bytes, std::uint64_t bytes_more) const;
     /// The warning with its remedy, while it holds; else empty.
     [[nodiscard]] std::string shortage(std::uint64_t state_bytes) const;
-    void warn_if_short(std::uint64_t state_bytes, Outputs& out);
 
 private:
+    void find_smallest_voter(const zab::QuorumPeer& zab);
+    void warn_if_short(std::uint64_t state_bytes, Outputs& out);
+
     ServerId self_;
     std::uint64_t own_bytes_max_;
     ServerId smallest_;
@@ -49,6 +53,7 @@ private:
     std::uint64_t own_capacity_ = MemoryLeft::kUnlimited;
     std::uint64_t others_capacity_ = MemoryLeft::kUnlimited;
     ServerId tightest_{};  // the voter that has others_capacity_
+    Instant update_at_{};
     bool warned_ = false;
 };
 

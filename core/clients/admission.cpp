@@ -144,7 +144,7 @@ void Admission::await_credit(Client& client, std::uint64_t cost) {
 /// PauseClient takes effect only after the current one. Otherwise many clients with small writes would use up the
 /// memory that the shell needs to read a large request.
 void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
-    const auto excess = bytes - std::min<std::size_t>(bytes, 3 * core_.pipeline.memory().client_bytes);
+    const auto excess = bytes - std::min<std::size_t>(bytes, 3 * core_.memory_left.client_bytes);
     excess_bytes_ = excess_bytes_ - std::exchange(held.excess_bytes_, excess) + excess;
     held.bytes_ = bytes;
 }
@@ -169,7 +169,7 @@ bool Admission::queue_is_full(const Client& client) const {
     const auto& held = client.held;
     const bool reads_on = held.awaits_credit_ && excess_bytes_ < core_.in_flight_bytes_max() / 2;
     return client.queued() > options.outstanding_max || held.size() > kHeldMax ||
-           (held.bytes_ > core_.pipeline.memory().client_bytes && !reads_on) ||
+           (held.bytes_ > core_.memory_left.client_bytes && !reads_on) ||
            held.bytes_ + client.pending.read_frame_bytes() > options.client_queue_bytes_max;
 }
 

@@ -76,7 +76,7 @@ void Audit::own(const Applied& applied, Cause act, Outputs& out) {
     Audited audited{.time = core_.now.wall, .session = header.session, .op = header.type, .zxid = header.zxid};
     if (applied.expired && applied.complete) out.audited.push_back(audited);
     audited.op = closes ? wire::OpCode::kDelete : wire::OpCode::kDeleteContainer;
-    for (const auto& trigger : core_.pipeline.changes().triggers) {
+    for (const auto& trigger : core_.machine().changes().triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;
         audited.path = trigger.path;
         out.audited.push_back(audited);

@@ -13,7 +13,7 @@ namespace zabd::core {
 
 class Audit {
 public:
-    explicit Audit(const CoreContext& core) : core_(core) {}
+    explicit Audit(const CoreView& core) : core_(core) {}
 
     /// The request did not become a transaction.
     void refused(const Client& client, wire::OpCode op, std::string_view body, wire::ErrorCode error, Outputs& out);
@@ -35,7 +35,7 @@ private:
     /// The caller adds the outcome.
     Audited& report(const Client& client, wire::OpCode op, std::string_view path, Outputs& out) const;
 
-    CoreContext core_;
+    CoreView core_;
 };
 
 }  // namespace zabd::core

@@ -62,7 +62,7 @@ public:
     }
     /// The client's requests can be answered now.
     [[nodiscard]] bool answers(const Client& client) const {
-        return has_lease_for(client) && core_.pipeline.is_consistent() &&
+        return has_lease_for(client) && core_.machine().is_consistent() &&
                (!backlogged_ || client.phase == Client::Phase::kNew);
     }
     /// The client has to be disconnected, so that it can look for another member.
@@ -107,7 +107,7 @@ public:
     [[nodiscard]] bool any_waits() const { return !requests_.clients.empty(); }
     [[nodiscard]] std::set<ConnectionId> take_woken() {
         std::set<ConnectionId> woken;
-        if (any_waits() && !backlogged_ && core_.pipeline.is_consistent() &&
+        if (any_waits() && !backlogged_ && core_.machine().is_consistent() &&
             (read_only_.active() || (role_.accepts_writes() && may_have_lease(requests_))))
             woken.swap(requests_.clients);
         if (!pings_.clients.empty() && (read_only_.active() || (role_.available() && may_have_lease(pings_))))

@@ -34,8 +34,7 @@ bool ClientWatches::may_set_again(const Client& client, std::size_t count, Outpu
 std::uint64_t ClientWatches::bytes_max() const {
     const auto state_max = core_.options.state_bytes_max;
     if (state_max == 0) return std::numeric_limits<std::uint64_t>::max() / 2;
-    return core_.options.watch_bytes_reserved + state_max -
-           std::min(core_.pipeline.machine().memory_bytes(), state_max);
+    return core_.options.watch_bytes_reserved + state_max - std::min(core_.machine().memory_bytes(), state_max);
 }
 
 std::vector<ClientImage::Watch> ClientWatches::image_of(ConnectionId connection) const {

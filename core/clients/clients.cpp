@@ -268,7 +268,7 @@ void Clients::on(const ClientInherited& inherited, Outputs& out) {
 
 void Clients::remember_events(const Applied& applied) {
     if (!applied.exact) return event_history_.skip_to(applied.header.zxid);
-    event_history_.add(applied.header.zxid, core_.pipeline.changes().triggers, core_.pipeline.state().acls);
+    event_history_.add(applied.header.zxid, core_.machine().changes().triggers, core_.machine().state().acls);
 }
 
 void Clients::applied(const Applied& applied, Outputs& out) {
@@ -276,7 +276,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
-    if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
+    if (std::ranges::count(core_.machine().changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         tenants_.reload_rules(out);
     if (applied.complete) {
         auto* opened = order_.answer_write(header, out);

@@ -17,9 +17,8 @@ namespace zabd::core {
 class Dispatcher {
 public:
     /// The references outlive this.
-    Dispatcher(const CoreContext& core, const MemberRole& role, Availability& availability,
-               Authentication& authentication, Handshakes& handshakes, Tenants& tenants, Loads& loads,
-               RequestOrder& order, Replies& replies)
+    Dispatcher(const CoreView& core, const MemberRole& role, Availability& availability, Authentication& authentication,
+               Handshakes& handshakes, Tenants& tenants, Loads& loads, RequestOrder& order, Replies& replies)
         : core_(core),
           role_(role),
           availability_(availability),
@@ -45,7 +44,7 @@ private:
     /// Answers ahead of all queued requests, and closes the connection.
     void answer_last(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
 
-    CoreContext core_;
+    CoreView core_;
     const MemberRole& role_;
     Availability& availability_;
     Authentication& authentication_;

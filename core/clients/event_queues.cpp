@@ -19,7 +19,7 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
     begun_.clear();
     if (watches_.empty()) return begun_;
     if (std::exchange(revision_, watches_.revision()) != watches_.revision()) seal();
-    for (const auto& trigger : core_.pipeline.changes().triggers) {
+    for (const auto& trigger : core_.machine().changes().triggers) {
         watches_.fire(trigger.type, trigger.path, fired_);
         if (fired_.once.empty() && fired_.groups.empty()) continue;
         add_event(applied, trigger);
@@ -42,7 +42,8 @@ void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigge
     }
     const wire::AclList* acl = nullptr;
     if (core_.options.prepare.check_acls && trigger.acl != AclId::kOpen) {
-        const auto [kept, fresh] = open_->acls.try_emplace(trigger.acl, core_.pipeline.state().acls.share(trigger.acl));
+        const auto [kept, fresh] =
+            open_->acls.try_emplace(trigger.acl, core_.machine().state().acls.share(trigger.acl));
         acl = kept->second.get();
         if (fresh) count(znode::AclTable::memory_bytes_of(*acl));
     }
@@ -106,7 +107,7 @@ void EventQueues::pop_list(Client& client) {
 }
 
 std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
-    ZABD_ASSERT(core_.pipeline.is_consistent());
+    ZABD_ASSERT(core_.machine().is_consistent());
     const auto* fanout = client.unsent.events_.front().fanout.get();
     if (fanout == open_.get()) seal();
     chosen_.clear();

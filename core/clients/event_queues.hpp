@@ -61,7 +61,7 @@ public:
     EventQueues(const CoreContext& core, ClientMap& clients, znode::Watches& watches)
         : core_(core), clients_(clients), watches_(watches) {}
 
-    /// Fires the watches of Pipeline::changes(). Returns the clients that had no event waiting and have one now; valid
+    /// Fires the watches of StateMachine::changes(). Returns the clients that had no event waiting and have one now; valid
     /// until the next call.
     [[nodiscard]] const std::vector<Client*>& add(const Applied& applied);
     /// Appends the frames of the client's oldest events, those of one Fanout. Returns how many they are.

@@ -16,7 +16,7 @@ Millis lock_delay_left(Epoch accepted, WallTime now, Millis timeout_max, bool fi
     return std::clamp<Millis>(timeout_max - age, Millis(0), timeout_max);
 }
 
-LockDelay::LockDelay(const CoreContext& core)
+LockDelay::LockDelay(const CoreView& core)
     : core_(core),
       first_start_(!core.zab().hard_state().has_history || core.zab().hard_state().provenance != Provenance::kOwn ||
                    core.zab().hard_state().lineage.unused(core.zxid_applied())) {}

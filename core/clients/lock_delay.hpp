@@ -21,7 +21,7 @@ namespace zabd::core {
 
 class LockDelay {
 public:
-    explicit LockDelay(const CoreContext& core);
+    explicit LockDelay(const CoreView& core);
 
     /// Only the first call has an effect.
     void begin_serving(Outputs& out);
@@ -43,7 +43,7 @@ public:
 private:
     [[nodiscard]] bool hold_if_ephemeral(ConnectionId connection, const Request& request);
 
-    CoreContext core_;
+    CoreView core_;
     bool first_start_;
     bool begun_ = false;
     Instant until_{};

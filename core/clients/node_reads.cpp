@@ -280,7 +280,7 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
 
 std::size_t answer_bytes(OpCode op, std::string_view body, const CoreContext& core,
                          const std::function<void(const Node&)>& visit) {
-    const auto& state = core.pipeline.state();
+    const auto& state = core.machine().state();
     ResultSizes sizes(state);
     std::size_t bytes = 0;
     const auto add = [&](const NodeRead& read) {

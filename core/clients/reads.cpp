@@ -114,7 +114,7 @@ bool is_answered_here(OpCode op) { return is_read(op) || wire::info_of(op).kind 
 
 ReadSize size_of(const Request& request, const CoreContext& core, const Client& client) {
     constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
-    const auto& state = core.pipeline.state();
+    const auto& state = core.machine().state();
     ReadSize size{.answer = kStatAndHeaderBytes, .examined = request.frame.size()};
     bool checks_acl = false;
     const auto add_acl = [&](const Node& node) {
@@ -185,7 +185,7 @@ ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, w
 // --- Reader ----------------------------------------------------------------------------------------------------------
 
 void Reader::answer(Client& client, const Request& request, std::size_t reserved_bytes, Outputs& out) {
-    ZABD_ASSERT(core_.pipeline.is_consistent());
+    ZABD_ASSERT(core_.machine().is_consistent());
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
     const auto space =
@@ -194,7 +194,7 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
     const auto too_large = [&] { return client.hit(limit, wire::name_of(op)); };
     if (space == 0) return close_at(too_large(), client, out);
     znode::Permissions permissions(client.identities);
-    const ReadContext context{core_, core_.pipeline.state(), watches_, client, permissions, out, space};
+    const ReadContext context{core_, core_.machine().state(), watches_, client, permissions, out, space};
     const auto bytes_before = out.bytes.size();
     const auto work_before = core_.work.counted();
     core_.work.add(Work::of_bytes(request.frame.size()));

@@ -70,7 +70,7 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
         text.append(" ").append(name).append("_ms=").append(std::to_string(time.count()));
     };
     stage("took", took);
-    const auto& times = core_.pipeline.times_of_applied();
+    const auto& times = core_.log_times.of_applied();
     const bool logged = is_write(answered.op) && times.zxid == answered.header.zxid;
     const auto released = lock_delay_.end();
     const bool held = answered.since < released && released <= (logged ? times.logged : core_.now.monotonic);
@@ -80,7 +80,7 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
         stage("fsync", times.durable - times.logged - times.delayed);
         stage("quorum", core_.now.monotonic - times.durable);
         if (times.delayed.count() != 0) stage("checkpoint", times.delayed);
-        const auto& changes = core_.pipeline.changes();
+        const auto& changes = core_.machine().changes();
         if (!changes.triggers.empty()) text.append(" path=").append(changes.triggers.front().path);
     }
     out.items.emplace_back(Event{Event::Kind::kSlowRequest, client.session, answered.header.zxid, std::move(text)});
@@ -141,7 +141,7 @@ void Replies::note_sent(Client& client, std::size_t bytes) {
 void Replies::close(Client& client, Outputs& out) {
     if (client.phase == Client::Phase::kClosing) return;
     // It gets the rest when it sets its watches again.
-    while (client.unsent.has_events() && core_.pipeline.is_consistent() && core_.work.left() &&
+    while (client.unsent.has_events() && core_.machine().is_consistent() && core_.work.left() &&
            poll_buffer_space(client, out))
         send_some_events(client, out);
     note_closed(client);

@@ -219,7 +219,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     replies_.send_all_events(*client, out);
     const auto done = pop(*client);
     tenants_.answered(*client, done.xid);
-    Results results = core_.pipeline.changes().results;
+    Results results = core_.machine().changes().results;
     std::vector<znode::OperationResult> regrouped;
     if (header.type == OpCode::kMulti) results = results_by_operation(done.op, done.frame, results, regrouped);
     const bool failed = header.type == OpCode::kError;

@@ -24,9 +24,9 @@ void SharedWatches::fire_all(const Applied& applied, Outputs& out) const {
     using enum NodeEvent::Type;
     using wire::EventType;
     if (!applied.exact) return skipped(out);
-    const auto& changes = core_.pipeline.changes();
+    const auto& changes = core_.machine().changes();
     if (applied.header.type == wire::OpCode::kSetAcl)
-        return fire({kAcl, core_.pipeline.state().tree.path_of(*changes.nodes.at(0).node)}, out);
+        return fire({kAcl, core_.machine().state().tree.path_of(*changes.nodes.at(0).node)}, out);
     for (std::size_t i = 0; i < changes.triggers.size(); ++i) {
         const auto& [type, path, acl] = changes.triggers[i];
         if (type == EventType::kNodeCreated || type == EventType::kNodeDeleted) {
@@ -51,12 +51,12 @@ void SharedWatches::fire(Change change, Outputs& out) const {
     const auto above = scopes_.find(znode::parent_path(change.path));
     if (above == scopes_.end() || above->second != WatchScope::kNodeAndChildren) return;
     if (change.parent_acl) return emit(true, *change.parent_acl);
-    const auto& tree = core_.pipeline.state().tree;
+    const auto& tree = core_.machine().state().tree;
     if (const auto* node = tree.find(change.path)) emit(true, tree.at(node->parent).acl);
 }
 
 znode::SharedAcl SharedWatches::restriction(AclId acl) const {
-    return core_.options.prepare.check_acls && acl != AclId::kOpen ? core_.pipeline.state().acls.share(acl) : nullptr;
+    return core_.options.prepare.check_acls && acl != AclId::kOpen ? core_.machine().state().acls.share(acl) : nullptr;
 }
 
 }  // namespace zabd::core

@@ -25,7 +25,7 @@ public:
     explicit SharedWatches(const CoreContext& core) : core_(core) {}
 
     void on(const SetSharedWatch& watch);
-    /// Fires for Pipeline::changes().
+    /// Fires for StateMachine::changes().
     void applied(const Applied& applied, Outputs& out) const {
         if (!scopes_.empty()) fire_all(applied, out);
     }

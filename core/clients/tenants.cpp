@@ -27,9 +27,9 @@ bool is_free(wire::OpCode op) {
 
 void Tenants::reload_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
-    if (!core_.pipeline.is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
-    const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);
-    const std::pair source(core_.pipeline.machine().replacements(), node ? node->mzxid() : kZxidUnknown);
+    if (!core_.machine().is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
+    const auto* node = core_.machine().state().tree.find(znode::kLimitsPath);
+    const std::pair source(core_.machine().replacements(), node ? node->mzxid() : kZxidUnknown);
     if (std::exchange(source_, source) == source) return;
     auto [rules, fault] = znode::parse_limit_rules(node ? node->data.view() : std::string_view());
     if (fault)
@@ -283,7 +283,7 @@ bool Tenants::charge_ephemerals(const Client& client, const Request& request, Ou
 
 /// Includes those in flight. The result may be an upper bound, if `more` still fit within the limit.
 std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const {
-    const auto& tree = core_.pipeline.state().tree;
+    const auto& tree = core_.machine().state().tree;
     if (account.is_subtree()) return tree.sums_at(account.limits().tenant).ephemerals + account.ephemerals_in_flight;
     if (account.ephemerals_bound + more <= account.limits().ephemerals) return account.ephemerals_bound;
     account.ephemerals_bound = account.ephemerals_in_flight;

@@ -39,7 +39,7 @@ namespace zabd::core {
 class Tenants {
 public:
     /// The references outlive this.
-    Tenants(const CoreContext& core, const ClientMap& clients, znode::Watches& watches)
+    Tenants(const CoreView& core, const ClientMap& clients, znode::Watches& watches)
         : core_(core), clients_(clients), watches_(watches) {}
 
     [[nodiscard]] bool any() const { return !rules_.empty(); }
@@ -130,7 +130,7 @@ private:
     [[nodiscard]] std::uint64_t watches_of(Account& account) const;
     [[nodiscard]] std::uint64_t ephemerals_of(Account& account, std::uint64_t more) const;
 
-    CoreContext core_;
+    CoreView core_;
     const ClientMap& clients_;
     znode::Watches& watches_;
 

@@ -26,11 +26,11 @@ public:
     /// Calls serve(Client&), which returns whether the client wants more, while there are turns and work is left.
     /// False: WorkKind::kClients is interrupted.
     [[nodiscard]] bool run_turns(auto&& serve) {
-        while (open_ || (has_turns() && core_.work.left() && core_.pipeline.is_consistent())) {
+        while (open_ || (has_turns() && core_.work.left() && core_.machine().is_consistent())) {
             if (core_.work.awaits_time(WorkKind::kClients)) return false;
             if (!open_ && !begin_turn()) continue;
             bool more = true;
-            if (turn_continues() && core_.pipeline.is_consistent()) {
+            if (turn_continues() && core_.machine().is_consistent()) {
                 served_ = open_->client->id;
                 more = serve(*open_->client);
             }

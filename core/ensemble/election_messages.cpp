@@ -74,9 +74,9 @@ void ElectionMessages::report_if_due(Outputs& out) {
     report_at_ = core_.now.monotonic + zab::kReportInterval;
     // The others remember this state, and take a member that restarts with less for a stale copy.
     const auto durable = core_.pipeline.durable_state();
-    const auto& samples = core_.pipeline.machine().digests().samples();
+    const auto& samples = core_.machine().digests().samples();
     const auto end = std::ranges::upper_bound(samples, durable.zxid, {}, &DigestSample::zxid);
-    zab::LocalDigests own{{samples.begin(), end}, corrupt_, core_.pipeline.proposer().memory_budget().report()};
+    zab::LocalDigests own{{samples.begin(), end}, corrupt_, core_.memory_budget.report()};
     own.digests.push_back(durable);
     core_.pipeline.step_zab(own, out);
 }

@@ -26,7 +26,7 @@ bool voters_check_czxids(const zab::QuorumPeer& zab) {
 void Forwarding::forward(const Requester& requester, OpCode op, std::string_view body, Outputs& out) {
     std::string resolved;
     if (body.ends_with(wire::kCzxidMark) && !voters_check_czxids(core_.zab())) {
-        resolved = znode::resolve_czxid_conditions(op, body, core_.pipeline.state().tree);
+        resolved = znode::resolve_czxid_conditions(op, body, core_.machine().state().tree);
         body = resolved;
     }
     request_.data = wire::encoded_request({requester.session, requester.xid, op, body});
@@ -59,9 +59,8 @@ void Forwarding::confirm_syncs(Outputs& out) {
 
 void Forwarding::applied(const wire::TxnHeader& header) {
     if (header.type == OpCode::kError) {
-        const auto& pipeline = core_.pipeline;
-        if (pipeline.sessions().table().is_open(header.session) &&
-            pipeline.changes().results.front().error == wire::ErrorCode::kSystemError)
+        if (core_.sessions.table().is_open(header.session) &&
+            core_.machine().changes().results.front().error == wire::ErrorCode::kSystemError)
             leader_refuses_ = true;
     } else if (header.type != OpCode::kCreateSession && header.type != OpCode::kCloseSession) {
         leader_refuses_ = false;

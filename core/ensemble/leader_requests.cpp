@@ -90,7 +90,7 @@ void LeaderRequests::on(const zab::LearnerChanged& changed) {
 void LeaderRequests::applied(const wire::TxnHeader& header) {
     queues_.applied(header.zxid);
     if (!role_.serving() || !role_.leads()) return;
-    revocations_.applied(header, core_.pipeline.changes().dispossessed);
+    revocations_.applied(header, core_.machine().changes().dispossessed);
     if (header.type == OpCode::kCloseSession && core_.zab().hard_state().mixed())
         local_sessions_.note_end(header.session, core_.now.monotonic);
 }
@@ -247,11 +247,10 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
     if (request.op == OpCode::kCreateSession) {
         if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
         const bool can_be = znode::kind_of(static_cast<std::int64_t>(request.session)) == znode::Kind::kEphemeral;
-        if (!can_be || pipeline.sessions().knows(request.session)) return ErrorCode::kSessionExpired;
+        if (!can_be || core_.sessions.knows(request.session)) return ErrorCode::kSessionExpired;
         return pipeline.proposer().has_log_space(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
-    if (!pipeline.sessions().accepts(request.session) && !is_local_write(request, from))
-        return ErrorCode::kSessionExpired;
+    if (!core_.sessions.accepts(request.session) && !is_local_write(request, from)) return ErrorCode::kSessionExpired;
     if (core_.sessions.attachments().elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;

@@ -83,7 +83,7 @@ void MemberRole::count_applied(const wire::TxnHeader& header) {
     auto& counters = core_.status.counters;
     if (leads()) {
         ++counters.commits;
-        counters.commit_time.add(core_.ms_since(core_.pipeline.times_of_applied().logged));
+        counters.commit_time.add(core_.ms_since(core_.log_times.of_applied().logged));
     } else {
         ++counters.commits_received;
     }

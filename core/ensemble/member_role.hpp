@@ -29,7 +29,7 @@ enum class AttachmentsSeen : std::uint8_t {
 
 class MemberRole {
 public:
-    explicit MemberRole(const EnsembleContext& core) : core_(core) {}
+    explicit MemberRole(const CoreContext& core) : core_(core) {}
 
     /// Hot restart: the old process has served in this epoch.
     void inherit(Epoch epoch_served) { epoch_served_ = epoch_served; }
@@ -66,7 +66,7 @@ private:
     void begin_looking();
     void count_served();
 
-    EnsembleContext core_;
+    CoreContext core_;
     zab::Role role_ = zab::Role::kLooking;
     bool serving_ = false;
     LinkId leader_link_ = LinkId::kNone;

@@ -22,7 +22,7 @@ public:
     static constexpr Millis kWaitMax{5000};
 
     /// The references outlive this.
-    ReadBarriers(const EnsembleContext& core, const MemberRole& role, RequestRouter& router)
+    ReadBarriers(const CoreView& core, const MemberRole& role, RequestRouter& router)
         : core_(core), role_(role), router_(router) {}
 
     void add() { waiting_.push_back({.since = core_.now.monotonic}); }
@@ -39,7 +39,7 @@ private:
     };
     [[nodiscard]] bool has_expired(const Barrier& barrier) const;
 
-    EnsembleContext core_;
+    CoreView core_;
     const MemberRole& role_;
     RequestRouter& router_;
     std::deque<Barrier> waiting_;

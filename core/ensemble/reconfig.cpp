@@ -21,7 +21,7 @@ struct ReconfigRefusal {
 };
 
 /// The learners, and this leader as if it were one.
-std::vector<zab::LearnerStatus> connected_servers(const EnsembleContext& core) {
+std::vector<zab::LearnerStatus> connected_servers(const CoreView& core) {
     auto servers = core.zab().learners();
     const auto& own = core.options;
     servers.push_back({.server = own.zab.self,
@@ -34,7 +34,7 @@ std::vector<zab::LearnerStatus> connected_servers(const EnsembleContext& core) {
 }
 
 /// Why a member might not read `next`; empty: all can.
-std::string why_unreadable(const EnsembleContext& core, const wire::EnsembleLines& next) {
+std::string why_unreadable(const CoreView& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines;
     const bool first_addresses = next.has_further_addresses() && !members.has_further_addresses();
     const bool first_secure_port = next.has_secure_ports() && !members.has_secure_ports();
@@ -58,7 +58,7 @@ std::string why_unreadable(const EnsembleContext& core, const wire::EnsembleLine
 }
 
 /// As far as the lines show it, which is all that is known of a server that cannot be asked. Empty: none do.
-std::string why_ports_collide(const EnsembleContext& core, const wire::EnsembleLines& next) {
+std::string why_ports_collide(const CoreView& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
     for (const auto& [server, line] : next.servers) {
         Listeners listeners;
@@ -78,7 +78,7 @@ std::string objection_text(std::string_view received) {
 }
 
 /// The servers that join or get other addresses, and can be asked.
-std::map<LinkId, ServerId> servers_to_check(const EnsembleContext& core, const wire::EnsembleLines& next) {
+std::map<LinkId, ServerId> servers_to_check(const CoreView& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
     const auto stays = [](wire::EnsembleServer before, const wire::EnsembleServer& after) {
         before.observer = after.observer;
@@ -93,7 +93,7 @@ std::map<LinkId, ServerId> servers_to_check(const EnsembleContext& core, const w
     return servers;
 }
 
-std::expected<zab::Configuration, ReconfigRefusal> next_members(const EnsembleContext& core, std::string_view body,
+std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreView& core, std::string_view body,
                                                                 bool in_progress) {
     using enum wire::ErrorCode;
     const auto refuse = [](wire::ErrorCode error, std::string why = {}) {
@@ -121,14 +121,14 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const EnsembleCo
     return std::move(*next);
 }
 
-std::set<ServerId> newcomers(const EnsembleContext& core, const wire::EnsembleLines& next) {
+std::set<ServerId> newcomers(const CoreView& core, const wire::EnsembleLines& next) {
     std::set<ServerId> servers;
     for (const auto& [server, line] : next.servers)
         if (!core.zab().members().committed().lines.servers.contains(server)) servers.insert(server);
     return servers;
 }
 
-bool needs_newcomer(const EnsembleContext& core, const zab::Configuration& next) {
+bool needs_newcomer(const CoreView& core, const zab::Configuration& next) {
     const auto servers = newcomers(core, next.lines);
     const auto synchronises = [&](const zab::LearnerStatus& one) {
         return !one.up_to_date && servers.contains(one.server) && next.membership.votes(one.server);

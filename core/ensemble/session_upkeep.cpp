@@ -21,7 +21,7 @@ void SessionUpkeep::begin_serving(AttachmentsSeen seen, Outputs& out) {
 
 void SessionUpkeep::applied(const wire::TxnHeader& header, Outputs& out) {
     if (header.type != wire::OpCode::kError || !core_.sessions.table().is_open(header.session)) return;
-    const auto member = wire::attached_member(header, core_.pipeline.changes().results.front().error);
+    const auto member = wire::attached_member(header, core_.machine().changes().results.front().error);
     if (!member) return;
     core_.sessions.attach(header.session, {*member, header.zxid});
     if (member != core_.options.zab.self) clients_.session_moved(header.session, out);

@@ -50,7 +50,8 @@ bool depends_on_full_disk(const zab::QuorumPeer& zab) {
 }
 
 std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline,
-                                                   const RequestRouter& router, Millis stalled) {
+                                                   const StateMemoryBudget& memory_budget, const RequestRouter& router,
+                                                   Millis stalled) {
     using enum wire::RefusalKind;
     if (!status.serving || status.state == ServerState::kLooking || status.state == ServerState::kReadOnly)
         return {{kNotServing, unserved_text(status, pipeline.zab())}};
@@ -61,8 +62,7 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
     const auto node_bytes = znode::new_node_bytes(kSmallNameBytes, kSmallWriteBytes);
-    if (auto why = pipeline.proposer().memory_budget().why_full(pipeline.machine().memory_bytes(), node_bytes);
-        !why.empty())
+    if (auto why = memory_budget.why_full(pipeline.machine().memory_bytes(), node_bytes); !why.empty())
         return {{kMemory, std::move(why)}};
     return std::nullopt;
 }
@@ -136,11 +136,12 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     const auto& pipeline = core_.pipeline_;
     const auto& zab = pipeline.zab();
     const auto current = status();
-    HealthRecord record{.id = core_.options_.zab.self,
-                        .epoch = current.epoch,
-                        .leader = current.leader,
-                        .lag = current.lag,
-                        .refusal = write_refusal(current, pipeline, core_.router_, core_.progress_.stalled())};
+    HealthRecord record{
+        .id = core_.options_.zab.self,
+        .epoch = current.epoch,
+        .leader = current.leader,
+        .lag = current.lag,
+        .refusal = write_refusal(current, pipeline, core_.memory_budget_, core_.router_, core_.progress_.stalled())};
     if (backlogged()) record.refusal = {wire::RefusalKind::kNotServing, unserved_text(current, zab)};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
@@ -151,7 +152,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
         record.warnings.push_back({wire::WarningKind::kHistory, delay.text()});
     }
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
-    if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.machine().memory_bytes()); !text.empty())
+    if (auto text = core_.memory_budget_.shortage(pipeline.machine().memory_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});
     if (current.digest_mismatches != 0)
         record.warnings.push_back({wire::WarningKind::kCorruption,
@@ -160,7 +161,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
         record.warnings.push_back({wire::WarningKind::kKeeperFlags,
                                    "the stored node " + std::string(*path) +
                                        " makes ClickHouse use operations that not every member has. Delete it"});
-    add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {
+    add_node_warnings(record, pipeline.machine().state().tree, [&](const std::string& path) {
         const auto shown = public_path(path, admits_anonymous);
         if (!shown.ends_with(kHiddenRest)) return printable(shown);
         return printable(shown.substr(0, shown.size() - kHiddenRest.size())) + "/...";

@@ -13,7 +13,7 @@ namespace {
 
 SessionView view_of(const Pipeline& pipeline, const Clients& clients, SessionId id, Millis timeout) {
     SessionView view{.id = id, .timeout = timeout};
-    view.ephemerals = pipeline.state().tree.ephemeral_count_of(id);
+    view.ephemerals = pipeline.machine().state().tree.ephemeral_count_of(id);
     const auto connection = clients.connections().connection_of(id);
     if (connection == ConnectionId::kNone) return view;
     view.connection = connection;
@@ -67,7 +67,7 @@ NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot f
 }
 
 std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {
-    const auto& tree = core_.pipeline_.state().tree;
+    const auto& tree = core_.pipeline_.machine().state().tree;
     const auto* node = tree.find(path);
     return node ? core_.first_in_line_.since(*node, tree) : std::nullopt;
 }
@@ -90,7 +90,7 @@ std::vector<DigestSample> Inspector::digests() const {
 // --- sessions --------------------------------------------------------------------------------------------------------
 
 SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
-    const auto& all = core_.pipeline_.sessions().table().all();
+    const auto& all = core_.sessions_.table().all();
     SessionsAnswer answer{.total = all.size()};
     auto session = all.lower_bound(from);
     for (; session != all.end() && answer.sessions.size() < max; ++session)
@@ -100,14 +100,14 @@ SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
 }
 
 std::optional<SessionView> Inspector::session(SessionId id) const {
-    const auto& all = core_.pipeline_.sessions().table().all();
+    const auto& all = core_.sessions_.table().all();
     const auto found = all.find(id);
     if (found == all.end()) return std::nullopt;
     return view_of(core_.pipeline_, core_.clients_, id, found->second);
 }
 
 std::vector<std::string> Inspector::ephemerals_of(SessionId id, std::size_t max) const {
-    return core_.pipeline_.state().tree.ephemerals_of(id, max);
+    return core_.pipeline_.machine().state().tree.ephemerals_of(id, max);
 }
 
 wire::Password Inspector::password_of(SessionId id) const {
@@ -116,19 +116,18 @@ wire::Password Inspector::password_of(SessionId id) const {
 
 SessionsStatus Inspector::sessions() const {
     SessionsStatus status;
-    for (const auto& [deadline, sessions] : core_.pipeline_.sessions().expiry().buckets()) {
-        const auto wall_ms =
-            static_cast<std::int64_t>(core_.now_.wall) + (deadline - core_.pipeline_.sessions().clock()).count();
+    for (const auto& [deadline, sessions] : core_.sessions_.expiry().buckets()) {
+        const auto wall_ms = static_cast<std::int64_t>(core_.now_.wall) + (deadline - core_.sessions_.clock()).count();
         status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
     }
-    status.with_ephemerals = core_.pipeline_.state().tree.ephemerals().usages().sessions();
+    status.with_ephemerals = core_.pipeline_.machine().state().tree.ephemerals().usages().sessions();
     return status;
 }
 
 std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
                                                                  SessionPaths& list, std::size_t bytes_max) const {
     ZABD_ASSERT(is_consistent());
-    const auto& tree = core_.pipeline_.state().tree;
+    const auto& tree = core_.pipeline_.machine().state().tree;
     const auto& slots = tree.ephemerals().slots();
     auto entry = slots.lower_bound(from);
     for (std::size_t bytes = 0; entry != slots.end() && max != 0 && bytes < bytes_max; ++entry, --max)

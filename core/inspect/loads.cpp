@@ -56,7 +56,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
         if (sampled && !sample_next()) continue;
         // A listing is its whole reply, which saves a look-up.
         const bool lists = is_listing(request.header.op);
-        const auto read = write || lists ? answered.reply_bytes : result_bytes_at(op, path, core_.pipeline.state());
+        const auto read = write || lists ? answered.reply_bytes : result_bytes_at(op, path, core_.machine().state());
         count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
                    sampled ? kSampleInterval : times);
     }
@@ -75,7 +75,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
 
 void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times) {
     if (path.empty()) return;
-    auto& space = namespaces_.of(path, core_.pipeline.state().tree);
+    auto& space = namespaces_.of(path, core_.machine().state().tree);
     (write ? space.writes : space.reads) += times;
     (write ? space.written_bytes : space.read_bytes) += bytes * times;
     if (path.size() > kPathBytesMax) return;

@@ -53,7 +53,7 @@ public:
     static constexpr std::size_t kPathBytesMax = 1024;
     static constexpr std::size_t kClientsMax = 128;
 
-    explicit Loads(const CoreContext& core) : core_(core) {}
+    explicit Loads(const CoreView& core) : core_(core) {}
 
     /// The cost of a read. It is empty for a write: its cost is estimated from its operations.
     struct Answered {
@@ -88,7 +88,7 @@ private:
     void count(const Client& client, const Request& request, Answered answered, std::uint64_t times);
     void count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times);
 
-    CoreContext core_;
+    CoreView core_;
     HeavyHitters<PathLoad, kPathsMax> paths_;
     NamespaceCounter namespaces_;
     HeavyHitters<ClientLoad, kClientsMax> clients_;  // of this period, as the next two

@@ -29,7 +29,7 @@ Status Inspector::status() const {
     status.followers_synced = zab.synced_voters();
     status.observers_synced = zab.synced_observers();
     status.zxid_proposed = zab.zxid_proposed();
-    status.zxid_applied = pipeline.zxid_applied();
+    status.zxid_applied = pipeline.machine().zxid_applied();
     status.zxid_logged = pipeline.durable_state().zxid;
     status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
@@ -37,27 +37,27 @@ Status Inspector::status() const {
     status.has_space_for_writes = router.has_log_space_for(wire::OpCode::kSetData, 0);
     status.outstanding = clients.outstanding();
     status.write_window_bytes = router.window().size();
-    status.sessions = pipeline.sessions().table().size();
-    status.sessions_expired = pipeline.sessions().expired_count();
+    status.sessions = core_.sessions_.table().size();
+    status.sessions_expired = core_.sessions_.expired_count();
     status.local_sessions = clients.read_only().reader_count();
     status.nodes = tree.nodes;
     status.ephemerals = tree.ephemerals;
     status.watches = clients.watch_table().count();
     status.approximate_bytes = tree.approximate_bytes;
     status.state_bytes = pipeline.machine().memory_bytes();
-    const auto& store = pipeline.state().tree.store();
+    const auto& store = pipeline.machine().state().tree.store();
     status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
-    status.state_bytes_max = pipeline.proposer().memory_budget().bytes_max();
+    status.state_bytes_max = core_.memory_budget_.bytes_max();
     status.watch_bytes = clients.watch_table().memory_bytes();
-    status.sequence_used_percent = pipeline.state().tree.inventory().fullest_sequence().percent;
+    status.sequence_used_percent = pipeline.machine().state().tree.inventory().fullest_sequence().percent;
     status.digest = tree.digest;
     status.digests_compared = pipeline.machine().digests().compared();
     status.digest_mismatches = pipeline.machine().digests().mismatches();
     status.members_agreeing = zab.peer_reports().count(true);
     status.members_differing = zab.peer_reports().count(false);
     status.counters.proposals = pipeline.proposer().count();
-    status.counters.proposals_received = pipeline.proposals_received();
-    auto& queues = status.counters.queues = pipeline.meter().stats();
+    status.counters.proposals_received = core_.meter_.proposals_received();
+    auto& queues = status.counters.queues = core_.meter_.stats();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (role.leads()) status.syncs_pending = router.leader().syncs_pending();
     status.latency_ms_max_recent = clients.replies().latency_max();
@@ -65,14 +65,14 @@ Status Inspector::status() const {
     return status;
 }
 
-bool Inspector::is_consistent() const { return core_.pipeline_.is_consistent(); }
+bool Inspector::is_consistent() const { return core_.pipeline_.machine().is_consistent(); }
 Unfinished Inspector::unfinished() const {
     return core_.has_work() ? Unfinished::kRequests : core_.clients_.unfinished();
 }
 
 std::size_t Inspector::outstanding() const { return core_.clients_.outstanding(); }
 std::size_t Inspector::write_bytes() const { return core_.clients_.write_bytes(); }
-Zxid Inspector::zxid_applied() const { return core_.pipeline_.zxid_applied(); }
+Zxid Inspector::zxid_applied() const { return core_.pipeline_.machine().zxid_applied(); }
 bool Inspector::has_zookeeper_member() const { return core_.pipeline_.zab().hard_state().mixed(); }
 bool Inspector::backlogged() const { return core_.clients_.backlogged(); }
 Zxid Inspector::log_needed() const { return core_.pipeline_.zab().log_needed(); }
@@ -95,7 +95,7 @@ Residence Inspector::residence() const { return core_.pipeline_.residence(); }
 
 void Inspector::for_each_images(const ImagesVisitor& visit) const {
     ZABD_ASSERT(residence() == Residence::kInMemory);
-    visit_full_state(core_.pipeline_.state(), core_.pipeline_.sessions().table(), zxid_applied(), visit);
+    visit_full_state(core_.pipeline_.machine().state(), core_.sessions_.table(), zxid_applied(), visit);
 }
 
 std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {

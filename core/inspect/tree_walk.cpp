@@ -176,8 +176,8 @@ std::string hidden_below(std::string_view path) {
 }  // namespace
 
 WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities identities) {
-    ZABD_ASSERT(pipeline.is_consistent());
-    return {pipeline.state(), identities, options.prepare.check_acls, pipeline.machine().replacements(),
+    ZABD_ASSERT(pipeline.machine().is_consistent());
+    return {pipeline.machine().state(), identities, options.prepare.check_acls, pipeline.machine().replacements(),
             pipeline.residence() != Residence::kInMemory};
 }
 

@@ -45,7 +45,8 @@ struct LoneState {
     Work work;
     session::Tracker sessions{options.zab.self, options.zab.tick};
     StateMachine machine{options, work, sessions, {}, true};
-    Proposer proposer{options, work, machine, sessions};
+    StateMemoryBudget memory_budget{options.zab.self, options.state_bytes_max};
+    Proposer proposer{options, work, machine, sessions, memory_budget};
     std::deque<Committed> proposed;
     Outputs out;
 };

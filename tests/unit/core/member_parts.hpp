@@ -39,20 +39,24 @@ struct MemberParts {
         while (auto packet = splitter.next()) packets.push_back(std::move(*packet));
         return packets;
     }
-    [[nodiscard]] wire::ErrorCode last_result() const { return pipeline.changes().results.at(0).error; }
+    [[nodiscard]] wire::ErrorCode last_result() const { return pipeline.machine().changes().results.at(0).error; }
 
     Options options;
     Now now;
     Status status;
     Work work;
     Outputs out;
-    Pipeline pipeline{options,
-                      work,
+    QueueMeter meter;
+    LogTimes log_times;
+    MemoryLeft memory_left;
+    StateMemoryBudget memory_budget{options.zab.self, options.state_bytes_max};
+    session::Tracker sessions{options.zab.self, options.zab.tick};
+    Pipeline pipeline{{options, memory_budget, sessions, work, meter, log_times},
                       {},
                       [](std::string_view, Outputs&) {},
                       [](const Applied&, Outputs&) {},
                       [](zab::Output&&, Outputs&) {}};
-    EnsembleContext core{options, now, pipeline, pipeline.sessions(), pipeline.meter(), status, work};
+    EnsembleContext core{options, now, memory_left, memory_budget, log_times, pipeline, sessions, meter, status, work};
     std::vector<SessionId> moved;
     std::vector<Xid> refused;
     ClientCallbacks clients{

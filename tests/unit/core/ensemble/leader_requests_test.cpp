@@ -44,8 +44,8 @@ TEST_CASE("only the member where a session has last reconnected may write for it
 
     leader.requests.answer_learners(leader.out);
     CHECK(leader.sent().empty());  // the learner knows of no commit yet
-    leader.requests.note_sent({MemberParts::kOtherLink, {wire::PacketType::kCommit, leader.pipeline.zxid_applied()}},
-                              leader.out);
+    leader.requests.note_sent(
+        {MemberParts::kOtherLink, {wire::PacketType::kCommit, leader.pipeline.machine().zxid_applied()}}, leader.out);
     leader.requests.answer_learners(leader.out);
     CHECK(wire::decoded<wire::SessionValidity>(leader.sent().at(0).data.view()).value().valid);
 }
@@ -55,10 +55,10 @@ TEST_CASE("a forwarded request waits for allocated log space", "[core][leader_re
     leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 0}, leader.out);
     leader.receive_create_session(MemberParts::kLink);
     leader.requests.handle_deferred(leader.out);
-    CHECK_FALSE(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
+    CHECK_FALSE(leader.sessions.knows(LeaderWithLearners::kSession));
     leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 16 << 20}, leader.out);
     leader.requests.handle_deferred(leader.out);
-    CHECK(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
+    CHECK(leader.sessions.knows(LeaderWithLearners::kSession));
 }
 
 TEST_CASE("a request waits while the step has no work left, and goes with its learner", "[core][leader_requests]") {
@@ -66,14 +66,14 @@ TEST_CASE("a request waits while the step has no work left, and goes with its le
     leader.work.grant(0);
     leader.receive_create_session(MemberParts::kLink);
     CHECK(leader.requests.has_deferred());
-    CHECK_FALSE(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
+    CHECK_FALSE(leader.sessions.knows(LeaderWithLearners::kSession));
 
     const bool gone = GENERATE(false, true);
     if (gone) leader.requests.on(zab::LearnerChanged{.link = MemberParts::kLink});
     leader.work.grant(1000);
     leader.requests.handle_deferred(leader.out);
     CHECK_FALSE(leader.requests.has_deferred());
-    CHECK(leader.pipeline.sessions().knows(LeaderWithLearners::kSession) == !gone);
+    CHECK(leader.sessions.knows(LeaderWithLearners::kSession) == !gone);
 }
 
 }  // namespace zabd::core::test

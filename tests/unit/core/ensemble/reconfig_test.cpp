@@ -20,7 +20,7 @@ TEST_CASE("a reconfig that is refused becomes a transaction with the first error
     CHECK(result(request) == wire::ErrorCode::kReconfigDisabled);
     parts.options.zab.reconfig_enabled = true;
     CHECK(result(request) == wire::ErrorCode::kUnimplemented);
-    CHECK(parts.pipeline.zxid_applied().counter() == 3);
+    CHECK(parts.pipeline.machine().zxid_applied().counter() == 3);
 }
 
 namespace {
