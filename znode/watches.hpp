@@ -4,7 +4,7 @@
 // watches are in both tables. Persistent recursive watches see the path and all below it, but never
 // kNodeChildrenChanged. One path can have watches of several kinds.
 //
-// Order     The watchers of a path are in ascending order of connections: the same history gives the same output.
+// Order     The watchers of a path are in ascending order of connections: the same inputs give the same output.
 // Bounds    The caller limits the number of watches, and removes those of a connection that has gone.
 //           An event costs one pass over its path, and one step for each watcher of that path if any of their watches
 //           fires once. Persistent watchers cost nothing here: they are reported as a WatcherGroup. The table grows by

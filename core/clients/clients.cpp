@@ -22,8 +22,8 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       loads_(core),
       tenants_(core, connections_.all(), watch_table_),
       watches_(core, watch_table_, tenants_),
-      event_history_(core.options.event_history_bytes_max, core.zxid_applied()),
-      reader_(core, watches_, event_history_, loads_, replies_),
+      replay_buffer_(core.options.event_history_bytes_max, core.zxid_applied()),
+      reader_(core, watches_, replay_buffer_, loads_, replies_),
       lookups_(core, tenants_, loads_, replies_),
       availability_(core, role),
       authentication_(core, replies_, audit_),
@@ -267,8 +267,8 @@ void Clients::on(const ClientInherited& inherited, Outputs& out) {
 // --- the state changes -----------------------------------------------------------------------------------------------
 
 void Clients::remember_events(const Applied& applied) {
-    if (!applied.exact) return event_history_.skip_to(applied.header.zxid);
-    event_history_.add(applied.header.zxid, core_.machine().changes().triggers, core_.machine().state().acls);
+    if (!applied.exact) return replay_buffer_.skip_to(applied.header.zxid);
+    replay_buffer_.add(applied.header.zxid, core_.machine().changes().triggers, core_.machine().state().acls);
 }
 
 void Clients::applied(const Applied& applied, Outputs& out) {
@@ -288,7 +288,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
 }
 
 void Clients::state_replaced(Outputs& out) {
-    event_history_.skip_to(core_.zxid_applied());
+    replay_buffer_.skip_to(core_.zxid_applied());
     replies_.seal_events();
     tenants_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
     handshakes_.state_replaced(out);

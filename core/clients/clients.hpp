@@ -35,7 +35,7 @@
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
-#include "znode/event_history.hpp"
+#include "znode/event_replay_buffer.hpp"
 #include "znode/watches.hpp"
 
 #include <cstdint>
@@ -138,7 +138,7 @@ private:
     Loads loads_;
     Tenants tenants_;
     ClientWatches watches_;
-    znode::EventHistory event_history_;
+    znode::EventReplayBuffer replay_buffer_;
     Reader reader_;
     Lookups lookups_;
     Availability availability_;

@@ -202,7 +202,7 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
         // Clients take no notice of an error here, and would miss events.
         if (watches_.over_budget()) return close_at(client.hit(Limit::kWatchMemory), client, out);
-        outcome.error = set_watches(op, request.body, context, event_history_,
+        outcome.error = set_watches(op, request.body, context, replay_buffer_,
                                     [&](Zxid zxid, wire::EventType type, std::string_view path) {
                                         replies_.send_missed_event(client, zxid, type, path, out);
                                     });

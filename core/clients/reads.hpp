@@ -18,7 +18,7 @@
 #include "wire/requests.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
-#include "znode/event_history.hpp"
+#include "znode/event_replay_buffer.hpp"
 
 #include <cstddef>
 #include <string_view>
@@ -44,9 +44,9 @@ ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& cont
 class Reader {
 public:
     /// The references outlive this.
-    Reader(const CoreContext& core, ClientWatches& watches, const znode::EventHistory& event_history, Loads& loads,
+    Reader(const CoreContext& core, ClientWatches& watches, const znode::EventReplayBuffer& replay_buffer, Loads& loads,
            Replies& replies)
-        : core_(core), watches_(watches), event_history_(event_history), loads_(loads), replies_(replies) {}
+        : core_(core), watches_(watches), replay_buffer_(replay_buffer), loads_(loads), replies_(replies) {}
 
     /// The state is consistent, and the client has been sent all its events. If other clients have made the answer
     /// outgrow the send buffers since its admission, this closes the connection.
@@ -57,7 +57,7 @@ private:
 
     CoreContext core_;
     ClientWatches& watches_;
-    const znode::EventHistory& event_history_;
+    const znode::EventReplayBuffer& replay_buffer_;
     Loads& loads_;
     Replies& replies_;
 };

@@ -60,13 +60,13 @@ public:
     WatchRestorer(const wire::SetWatches2Request& request, const ReadContext& context, const EmitEvent& emit)
         : request_(request), context_(context), tree_(context.state.tree), emit_(emit) {}
 
-    void replay_persistent(const znode::EventHistory& history);
+    void replay_persistent(const znode::EventReplayBuffer& buffer);
     void set_one_shot();
     void set_persistent() const;
 
 private:
-    void find_changed(const znode::EventHistory& history);
-    void replay(const znode::EventHistory& history);
+    void find_changed(const znode::EventReplayBuffer& buffer);
+    void replay(const znode::EventReplayBuffer& buffer);
     void notify_from_state(std::string_view path, bool recursive);
     [[nodiscard]] bool may_have_changed(std::string_view path) const;
     void notify(Zxid zxid, EventType type, std::string_view path);
@@ -103,22 +103,22 @@ private:
 
 // --- persistent watches ----------------------------------------------------------------------------------------------
 
-void WatchRestorer::replay_persistent(const znode::EventHistory& history) {
-    if (!history.enabled()) return;
-    find_changed(history);
+void WatchRestorer::replay_persistent(const znode::EventReplayBuffer& buffer) {
+    if (!buffer.enabled()) return;
+    find_changed(buffer);
     if (changed_.empty() && changed_below_.empty()) return;
     for (const auto* paths : {&request_.data, &request_.exist, &request_.child})
         for (const auto path : *paths) one_shots_.try_emplace(path);
-    if (!unseen(history.complete_after())) return replay(history);
+    if (!unseen(buffer.complete_after())) return replay(buffer);
     for (const auto path : changed_) notify_from_state(path, false);
     for (const auto path : changed_below_) notify_from_state(path, true);
 }
 
-void WatchRestorer::find_changed(const znode::EventHistory& history) {
+void WatchRestorer::find_changed(const znode::EventReplayBuffer& buffer) {
     for (const auto path : request_.persistent)
         if (may_have_changed(path)) changed_.push_back(path);
     for (const auto path : request_.persistent_recursive) {
-        const bool below = tree_.find(path) && unseen(history.last_changes().below(path));
+        const bool below = tree_.find(path) && unseen(buffer.last_changes().below(path));
         if (below || may_have_changed(path)) changed_below_.push_back(path);
     }
 }
@@ -130,10 +130,10 @@ bool WatchRestorer::may_have_changed(std::string_view path) const {
     return path.starts_with('/') && unseen(tree_.find(tree_.existing_ancestor(path))->pzxid());
 }
 
-void WatchRestorer::replay(const znode::EventHistory& history) {
+void WatchRestorer::replay(const znode::EventReplayBuffer& buffer) {
     const Coverage coverage(changed_, changed_below_);
-    const auto passed =
-        history.for_each_after(request_.relative_zxid, coverage.prefix(), [&](const znode::EventHistory::Past& past) {
+    const auto passed = buffer.for_each_after(
+        request_.relative_zxid, coverage.prefix(), [&](const znode::EventReplayBuffer::Past& past) {
             if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
                 notify(past.zxid, past.type, past.path);
         });
@@ -191,8 +191,8 @@ void WatchRestorer::set_if_unchanged(const std::vector<wire::Text>& paths, Watch
 
 }  // namespace
 
-ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context, const znode::EventHistory& history,
-                      const EmitEvent& emit) {
+ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context,
+                      const znode::EventReplayBuffer& buffer, const EmitEvent& emit) {
     const auto request = decode(op, body);
     if (!request) return ErrorCode::kMarshallingError;
     const auto wanted = request->data.size() + request->exist.size() + request->child.size() +
@@ -200,7 +200,7 @@ ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& conte
     if (!context.watches.may_set_again(context.client, wanted, context.out)) return ErrorCode::kSystemError;
 
     WatchRestorer restorer(*request, context, emit);
-    restorer.replay_persistent(history);
+    restorer.replay_persistent(buffer);
     restorer.set_one_shot();
     restorer.set_persistent();
     return ErrorCode::kOk;

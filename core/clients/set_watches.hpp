@@ -2,7 +2,7 @@
 //
 // Rules     - If a node has changed since the client's last reply (relativeZxid), a one-shot watch on it fires at once
 //             and is not set, as in ZooKeeper.
-//           - A persistent watch gets every event since that zxid, in order, from znode::EventHistory. If those events
+//           - A persistent watch gets every event since that zxid, in order, from znode::EventReplayBuffer. If those events
 //             are no longer kept, a watch that may have missed one gets an event of its own path. All clients
 //             understand that as "look again".
 //           - Clients report the zxid of their last reply, not of their last event. So the events after that reply come
@@ -12,7 +12,7 @@
 #pragma once
 
 #include "core/clients/read_context.hpp"
-#include "znode/event_history.hpp"
+#include "znode/event_replay_buffer.hpp"
 
 #include <functional>
 #include <string_view>
@@ -24,6 +24,6 @@ using EmitEvent = std::function<void(Zxid zxid, wire::EventType type, std::strin
 
 /// `emit` gets the missed events. They must reach the client before the reply.
 wire::ErrorCode set_watches(wire::OpCode op, std::string_view body, const ReadContext& context,
-                            const znode::EventHistory& history, const EmitEvent& emit);
+                            const znode::EventReplayBuffer& buffer, const EmitEvent& emit);
 
 }  // namespace zabd::core

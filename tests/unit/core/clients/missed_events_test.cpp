@@ -187,7 +187,7 @@ TEST_CASE("when the events are not known any more, each persistent watch says: l
     CHECK(pair.come_back(persistent({"/same"})).before == Told{{kChanged, "/same"}});
 }
 
-TEST_CASE("without a history, what was missed is missed", "[core][watches]") {
+TEST_CASE("without event replay, what was missed is missed", "[core][watches]") {
     auto options = default_options();
     options.event_history_bytes_max = 0;
     Pair pair(options);

@@ -2,10 +2,10 @@
 // missed are replayed from here.
 //
 // The events are the triggers of znode/apply, as they were when each transaction was applied: the same ones that raise
-// live events. So this history is local to each server, and begins with the first transaction that it applied after its
+// live events. So this buffer is local to each server, and begins with the first transaction that it applied after its
 // start, or after a leader's snapshot.
 //
-// Bounds    The history takes at most bytes_max. The oldest transactions are dropped first, many at once.
+// Bounds    The buffer takes at most bytes_max. The oldest transactions are dropped first, many at once.
 //           Each event takes 16 bytes and its path: 65 bytes for a node that is created at a path of 25 characters (its
 //           parent has an event too), 41 bytes for a change of its data.
 //           It takes about 0.1 us to add a new node, and 5 ns to pass over an event: 1 ms for all that fit into 8 MiB.
@@ -30,7 +30,7 @@ namespace zabd::znode {
 /// When something has last changed below a path.
 ///
 /// Why       Most clients watch what seldom changes. When they reconnect, one look here shows that they have missed
-///           nothing, and no history has to be searched.
+///           nothing, and no events have to be searched.
 /// Format    A table of fixed size, indexed by a hash of the path. Paths that share an entry share the time of the
 ///           later change, so below() may return too high a zxid, but never too low a one.
 class LastChanges {
@@ -60,10 +60,10 @@ private:
     std::vector<Zxid> entries_;
 };
 
-class EventHistory {
+class EventReplayBuffer {
 public:
     /// The state is that of `zxid`. With `bytes_max` 0 nothing is kept.
-    EventHistory(std::size_t bytes_max, Zxid zxid)
+    EventReplayBuffer(std::size_t bytes_max, Zxid zxid)
         : bytes_max_(bytes_max), complete_after_(zxid), last_changes_(zxid) {}
 
     /// The transaction at `zxid`, or a slice of it, was applied and has these triggers.

@@ -1,4 +1,4 @@
-#include "znode/event_history.hpp"
+#include "znode/event_replay_buffer.hpp"
 
 #include "base/assert.hpp"
 
@@ -10,7 +10,7 @@
 namespace zabd::znode {
 namespace {
 
-/// A history has at least so many blocks when it is full, so that dropping one leaves most of it.
+/// A buffer has at least so many blocks when it is full, so that dropping one leaves most of it.
 constexpr std::size_t kBlocksMin = 16;
 constexpr std::size_t kBlockBytesMax = 64 << 10;
 
@@ -40,14 +40,14 @@ std::uint64_t slashes_in(std::uint64_t word) {
 
 }  // namespace
 
-void EventHistory::add(Zxid zxid, const std::vector<Trigger>& triggers, const AclTable& acls) {
+void EventReplayBuffer::add(Zxid zxid, const std::vector<Trigger>& triggers, const AclTable& acls) {
     if (!enabled() || triggers.empty()) return;
     if (blocks_.empty()) blocks_.emplace_back();
     if (blocks_.back().bytes > std::min(kBlockBytesMax, bytes_max_ / kBlocksMin)) begin_block();
     auto& block = blocks_.back();
     const auto bytes_before = block.bytes;
     for (const auto& trigger : triggers) {
-        // No history keeps a transaction that is so long.
+        // No buffer keeps a transaction that is so long.
         if (block.paths.size() + trigger.path.size() > kPathsBytesMax) return skip_to(zxid);
         auto& event = block.events.emplace_back();
         event.zxid = zxid;
@@ -67,7 +67,7 @@ void EventHistory::add(Zxid zxid, const std::vector<Trigger>& triggers, const Ac
 }
 
 /// The full block gets a copy without spare capacity. The new one gets its memory, which is in the CPU cache.
-void EventHistory::begin_block() {
+void EventReplayBuffer::begin_block() {
     auto& full = blocks_.back();
     auto& next = blocks_.emplace_back();
     if (full.bytes > 2 * kBlockBytesMax) return;  // of a very large transaction
@@ -77,21 +77,21 @@ void EventHistory::begin_block() {
     next.paths.clear();
 }
 
-void EventHistory::add_acl(Block& block, AclId id, const AclTable& acls) {
+void EventReplayBuffer::add_acl(Block& block, AclId id, const AclTable& acls) {
     const auto [entry, fresh] = block.acls.try_emplace(id);
     if (!fresh) return;
     entry->second = acls.share(id);
     block.bytes += acls.encoded_bytes(id);
 }
 
-void EventHistory::skip_to(Zxid zxid) {
+void EventReplayBuffer::skip_to(Zxid zxid) {
     blocks_.clear();
     bytes_ = 0;
     complete_after_ = zxid;
     last_changes_.forget(zxid);
 }
 
-EventHistory::Past EventHistory::Block::at(std::size_t index) const {
+EventReplayBuffer::Past EventReplayBuffer::Block::at(std::size_t index) const {
     const auto& event = events[index];
     const std::size_t end = index + 1 < events.size() ? events[index + 1].path_begin() : paths.size();
     ZABD_ASSERT(end >= event.path_begin() && end <= paths.size());

@@ -1,4 +1,4 @@
-#include "znode/event_history.hpp"
+#include "znode/event_replay_buffer.hpp"
 
 #include "tests/catch.hpp"
 
