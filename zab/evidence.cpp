@@ -62,6 +62,20 @@ std::string Evidence::earlier_data() const {
            "and start again.";
 }
 
+std::string Evidence::why_not_alone() const {
+    if (awaits_archive()) return "this server reads its archive.";
+    if (const auto why = ends_.why_behind(replica_.identity().branch); !why.empty())
+        return "this server " + why +
+               ". So it is an old copy (stale), or has lost the end of its log. If another server has taken over, "
+               "stop this one. Otherwise use zabd restore to get the archive's state, or zabd recover to continue with "
+               "this one as a new history.";
+    const auto& state = replica_.hard_state();
+    if (state.has_history || replica_.history().last() != Zxid{} || is_founder(state)) return {};
+    if (state.current_epoch != 0) return "this server has lost its history. Use zabd recover, or zabd restore.";
+    const auto why = earlier_data();
+    return why.empty() ? why : "this server is empty. " + why;
+}
+
 /// A member of a quorum may lag behind the archive, so only a fork counts against it.
 std::string Evidence::judge(bool founded) {
     if (const auto successor = std::exchange(successor_, {}))

@@ -5,6 +5,7 @@
 //           - An empty server has *earlier data* if a former directory lies beside its own, or if an archive has any
 //             transaction. It then founds no ensemble (election/bootstrap.hpp).
 //           - No server leads that is behind an archive: it would lose writes, and reuse their zxids.
+//           - A standalone server has no election, so these rules alone decide whether it leads.
 //           - A history is *replaced* if an archive shows that a successor began after its last file. A history that
 //             was still being archived then has outlived that restore. A drill replaces nothing.
 // Effects   none: succession.hpp acts on the verdicts. Time is Replica::uptime().
@@ -56,6 +57,8 @@ public:
     [[nodiscard]] Zxid highest_archived() const { return highest_; }
     /// Why we found no ensemble, with the remedy, in complete sentences. Empty if we have records, or no earlier data.
     [[nodiscard, gnu::cold]] std::string earlier_data() const;
+    /// Why a standalone server may not lead, in complete sentences. Empty: it may.
+    [[nodiscard, gnu::cold]] std::string why_not_alone() const;
 
     /// Why our history must not serve any more, as the beginning of a sentence. Each finding is returned once.
     /// `in_role`: we serve, or are about to. `founded`: we have begun our history since our start, unasked.

@@ -129,8 +129,6 @@ struct QuorumPeer::Impl {
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
     [[gnu::cold]] void lead_alone_if_allowed(Outputs& out);
-    /// For a standalone server, in complete sentences. Empty: it may lead.
-    [[nodiscard, gnu::cold]] std::string why_not_alone() const;
     void begin_serving(Outputs& out);
     void leave_if_removed(Outputs& out);
     [[gnu::cold]] void end_role(std::string reason, Outputs& out);
@@ -403,7 +401,7 @@ void QuorumPeer::Impl::leave_if_removed(Outputs& out) {
 std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (succession.stands_aside()) return succession.why_aside();
-    if (standalone) return leader ? leader->why_not_serving() : why_not_alone();
+    if (standalone) return leader ? leader->why_not_serving() : evidence.why_not_alone();
     if (const auto omitting = voter.election().omitted_by(); omitting && !leader)
         return server_name(*omitting) +
                " leads an ensemble that does not list this server, so it gets no data. Add it with zabctl members "
@@ -451,22 +449,8 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     ZABD_ASSERT(confirmed_at <= now);
 }
 
-std::string QuorumPeer::Impl::why_not_alone() const {
-    if (evidence.awaits_archive()) return "this server reads its archive.";
-    if (const auto why = evidence.ends().why_behind(replica.identity().branch); !why.empty())
-        return "this server " + why +
-               ". So it is an old copy (stale), or has lost the end of its log. If another server has taken over, "
-               "stop this one. Otherwise use zabd restore to get the archive's state, or zabd recover to continue with "
-               "this one as a new history.";
-    const auto& state = replica.hard_state();
-    if (state.has_history || replica.history().last() != Zxid{} || is_founder(state)) return {};
-    if (state.current_epoch != 0) return "this server has lost its history. Use zabd recover, or zabd restore.";
-    const auto why = evidence.earlier_data();
-    return why.empty() ? why : "this server is empty. " + why;
-}
-
 void QuorumPeer::Impl::lead_alone_if_allowed(Outputs& out) {
-    if (const auto why = why_not_alone(); !why.empty()) {
+    if (const auto why = evidence.why_not_alone(); !why.empty()) {
         if (!evidence.awaits_archive() && !std::exchange(refusal_logged, true)) out.emplace_back(Alarm{why});
         return;
     }
