@@ -12,6 +12,13 @@ namespace {
 
 constexpr Millis kForeignPause{600'000};  // between two log lines about the same server
 
+/// The sender announces no ensemble's number, and its vote has another server's zxid: it votes for us, or has no
+/// records. So the message does not show data of another ensemble.
+bool is_supporter_without_id(const wire::Notification& received, ServerId self) {
+    return received.zabd && received.zabd->ensemble == 0 &&
+           (server_id(received.leader) == self || received.zabd->branch.last == Zxid{});
+}
+
 }  // namespace
 
 void PeerTimelines::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records,
@@ -106,9 +113,7 @@ std::string PeerTimelines::why_blocked() const {
     // A message without records may date from before the ensemble was founded, when each server had a key of its own.
     const auto other = std::ranges::find_if(heard, [&](const auto& entry) {
         const auto& received = entry.second.notification;
-        const bool only_supports = received.zabd && received.zabd->ensemble == 0 &&
-                                   (server_id(received.leader) == self_ || received.zabd->branch.last == Zxid{});
-        return received.zxid > 0 && !only_supports && foreign(entry.first);
+        return received.zxid > 0 && !is_supporter_without_id(received, self_) && foreign(entry.first);
     });
     if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";
     const auto why = archived_.why_behind(identity_.branch);

@@ -17,6 +17,12 @@ bool same_members(std::string_view one, std::string_view other) {
     return ours.voters() == theirs.voters() && ours.observers() == theirs.observers();
 }
 
+/// The sender votes for another server, and has no records itself. So the zxid of its vote is not its own.
+bool is_supporter_without_records(const wire::Notification& received, ServerId sender) {
+    return received.zabd && !received.zabd->established && received.zabd->branch.last == Zxid{} &&
+           server_id(received.leader) != sender;
+}
+
 std::string names_of(const std::vector<ServerId>& servers) {
     std::string names;
     for (const auto server : servers) names += (names.empty() ? "" : " ") + server_name(server);
@@ -62,9 +68,7 @@ std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
     const auto voters = voters_that([&](ServerId voter) {
         if (unheard(now, voter) || !heard_.with_data().contains(voter)) return false;
         const auto& said = heard_.messages().at(voter).notification;
-        const bool only_supports =
-            said.zabd && !said.zabd->established && said.zabd->branch.last == Zxid{} && server_id(said.leader) != voter;
-        return said.zxid != -1 && !only_supports;
+        return said.zxid != -1 && !is_supporter_without_records(said, voter);
     });
     return {voters.begin(), voters.end()};
 }
