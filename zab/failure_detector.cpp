@@ -15,9 +15,10 @@ constexpr std::uint64_t kSilentRoundsPerProbe = 6;
 
 }  // namespace
 
-FailureDetector::FailureDetector(Replica& replica, Voter& voter)
+FailureDetector::FailureDetector(const Replica& replica, Voter& voter, UnreachableWinners& unreachable)
     : replica_(replica),
       voter_(voter),
+      unreachable_(unreachable),
       pre_vote_(replica.options().self, replica.options().membership),
       support_(replica.options().election_timeout()) {}
 
@@ -63,7 +64,7 @@ std::optional<std::string> FailureDetector::check(Instant now, Learner& learner,
     if (verdict == Verdict::kReadOnly) learner.leave_missed_leader("and read-only mode is enabled");
     if (!learner.dialling() || !poll_support({leader}, out)) return std::nullopt;
     if (support_.supporters(replica_.uptime()).contains(leader) || !support_.is_zabd(leader)) return std::nullopt;
-    if (support_.hears(replica_.uptime(), leader)) replica_.unreachable().add(now, leader);
+    if (support_.hears(replica_.uptime(), leader)) unreachable_.add(now, leader);
     return server_name(leader) + " was elected, but does not say that it leads";
 }
 
@@ -75,7 +76,7 @@ void FailureDetector::notify(std::vector<ServerId> servers, Voter::NotificationF
 
 void FailureDetector::notify_absent_members(Instant now, const Learners& learners, Outputs& out) {
     if (now < notify_at_) return;
-    notify_at_ = now + std::min(kNotifyInterval, replica_.ticks(1));
+    notify_at_ = now + std::min(kNotifyInterval, replica_.options().tick);
     auto servers = learners.absent();
     for (const auto& [link, learner] : learners)  // so that they can say why they get no data
         if (learner.phase() == LearnerHandler::Phase::kUnlisted) servers.push_back(learner.server());

@@ -20,6 +20,7 @@
 #include "zab/learner/learner.hpp"
 #include "zab/membership.hpp"
 #include "zab/replica.hpp"
+#include "zab/unreachable_winners.hpp"
 
 #include <cstdint>
 #include <map>
@@ -129,13 +130,13 @@ private:
 class FailureDetector {
 public:
     /// The arguments outlive this.
-    FailureDetector(Replica& replica, Voter& voter);
+    FailureDetector(const Replica& replica, Voter& voter, UnreachableWinners& unreachable);
 
     /// Records another server's notification. Call it in every phase.
     void on(Instant now, const ElectionMessage& message);
     void on(const ElectionLink& link) {
         looking_zookeepers_.erase(link.peer);
-        replica_.unreachable().forget(link.peer);
+        unreachable_.forget(link.peer);
     }
     /// Call it when the committed membership has changed.
     void update_members();
@@ -163,8 +164,9 @@ private:
     /// Asks the voters among these servers, if it is time to. True: they have had the time to answer.
     [[nodiscard]] bool poll_support(std::vector<ServerId> servers, Outputs& out);
 
-    Replica& replica_;
+    const Replica& replica_;
     Voter& voter_;
+    UnreachableWinners& unreachable_;
     PreVote pre_vote_;
     WinnerSupport support_;
     Instant notify_at_{};

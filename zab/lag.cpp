@@ -36,4 +36,15 @@ void Lag::note_peak(Instant now, Millis lag) {
 
 Millis Lag::recent() const { return std::max(current_, (decayed_at_ - now_) / kDecay); }
 
+std::string Lag::text(Millis stalled, bool disk_full) const {
+    const auto time = std::to_string(current_.count()) + " ms";
+    if (stalled < current_) return "this server lags " + time + " behind the quorum: check its disk and network";
+    return std::string(disk_full ? "our disk is full, and" : "our disk") + " has not finished a write for " + time;
+}
+
+std::string stall_text(Millis stalled) {
+    if (stalled <= Lag::kSlow) return {};
+    return "our disk has not finished a write for " + std::to_string(stalled.count() / 1000) + " s";
+}
+
 }  // namespace zabd::zab

@@ -13,6 +13,7 @@
 #include "base/time.hpp"
 
 #include <deque>
+#include <string>
 
 namespace zabd::zab {
 
@@ -38,6 +39,8 @@ public:
 
     [[nodiscard]] Millis current() const { return current_; }
     [[nodiscard]] Millis recent() const;
+    /// This server's current lag and its cause: "our disk has not finished a write for 1200 ms", or the like.
+    [[nodiscard, gnu::cold]] std::string text(Millis stalled, bool disk_full) const;
 
 private:
     struct Commit {
@@ -49,5 +52,8 @@ private:
     Instant now_{};
     Instant decayed_at_{};  // when recent() will be 0
 };
+
+/// "our disk has not finished a write for 12 s". Empty unless that is slow.
+[[nodiscard, gnu::cold]] std::string stall_text(Millis stalled);
 
 }  // namespace zabd::zab

@@ -64,6 +64,10 @@ struct Options {
     bool serves_read_only = false;
     std::uint64_t timeline_seed = 1;  // random, and another at each start
 
+    [[nodiscard]] Millis init_timeout() const { return tick * init_limit; }
+    [[nodiscard]] Millis sync_timeout() const { return tick * sync_limit; }
+    /// A member with more lag does not begin to serve.
+    [[nodiscard]] Millis serving_lag_max() const { return sync_timeout() / 2; }
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
     /// The lag up to which a learner with a slow link keeps its clients' connections, and its leader's log.

@@ -12,6 +12,7 @@
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
 #include "zab/succession.hpp"
+#include "zab/unreachable_winners.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -103,7 +104,7 @@ struct QuorumPeer::Impl {
         if (serving && learner && learner->leader() == received.from)
             consistency_check.on_leaders_report(received.report);
         if (serving) replica.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
-        replica.round_trips().on_report(now, received.from, received.report.timing);
+        round_trips.on_report(now, received.from, received.report.timing);
         if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
     void on(const HeartbeatReceived& received, Outputs& out);
@@ -122,7 +123,7 @@ struct QuorumPeer::Impl {
     }
     /// The sender serves, and might lead next.
     [[nodiscard]] bool wants_standby(const ReportReceived& received) const {
-        return replica.round_trips().is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
+        return round_trips.is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
                replica.members().joint().may_lead(received.from) && (leader || learner->leader() != received.from);
     }
     void on_storage_progress(Outputs& out);
@@ -141,12 +142,15 @@ struct QuorumPeer::Impl {
 
     bool standalone;
     Replica replica;
+    Lag lag;
+    RoundTrips round_trips{replica.options().self};
+    UnreachableWinners unreachable;
     Evidence evidence{replica};
-    Voter voter{replica, evidence};
-    FailureDetector failure_detector{replica, voter};
+    Voter voter{replica, evidence, round_trips};
+    FailureDetector failure_detector{replica, voter, unreachable};
     ConsistencyCheck consistency_check{replica};
     Succession succession{replica, evidence};
-    EarlyLearners early_learners{replica.ticks(replica.options().init_limit)};
+    EarlyLearners early_learners{replica.options().init_timeout()};
     UnservedReport unserved;
     std::optional<Leader> leader;
     std::optional<Learner> learner;
@@ -246,7 +250,10 @@ void QuorumPeer::Impl::on(const LogRead& read, Outputs& out) {
 
 void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
     if (leader && !opened.dialled) return leader->on(now, opened);
-    if (learner && opened.dialled) return learner->on(now, opened, out);
+    if (learner && opened.dialled) {
+        if (learner->dialling()) unreachable.forget(learner->leader());
+        return learner->on(now, opened, round_trips.is_distant(learner->leader()), out);
+    }
     const auto& membership = replica.members().joint();
     const auto members = membership.voters().size() + membership.observers().size();
     if (opened.dialled || voter.abstains() || early_learners.size() >= 4 * members) {
@@ -257,7 +264,10 @@ void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
 }
 
 void QuorumPeer::Impl::on(const DialFailed& failed, Outputs&) {
-    if (learner) learner->on(now, failed);
+    if (!learner) return;
+    // ZooKeeper opens its quorum port only when it knows that it leads, so a refusal there means nothing.
+    if (learner->dialling() && learner->promise().zabd_leader()) unreachable.add(now, learner->leader());
+    learner->on(failed);
 }
 
 void QuorumPeer::Impl::on(const LinkClosed& closed, Outputs& out) {
@@ -354,7 +364,7 @@ void QuorumPeer::Impl::notify(ServerId server, Outputs& out) const {
 void QuorumPeer::Impl::on(const ElectionLink& link, Outputs& out) {
     if (standalone) return;
     consistency_check.on(link);
-    replica.round_trips().on_link_changed(link.peer);
+    round_trips.on_link_changed(link.peer);
     failure_detector.on(link);
     voter.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl sends nothing until it sees whether our first bytes begin SASL
@@ -368,13 +378,15 @@ void QuorumPeer::Impl::on(const ElectionLink& link, Outputs& out) {
 void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
     succession.set_wall_clock(tick.wall);
     // A leader that applies slowly narrows the windows of all members, so only its log can fall behind.
-    replica.measure_lag(learner ? learner->committed_known() : replica.committed(),
-                        learner ? std::min(replica.durable(), replica.delivered()) : replica.durable());
-    lagging = replica.lags_far() || (lagging && !serving);
-    if (leader) leader->tick(now, out);
+    lag.measure(replica.uptime(),
+                {.committed = learner ? learner->committed_known() : replica.committed(),
+                 .finished = learner ? std::min(replica.durable(), replica.delivered()) : replica.durable(),
+                 .stalled = replica.stalled()});
+    lagging = lag.current() > replica.options().serving_lag_max() || (lagging && !serving);
+    if (leader) leader->tick(now, lag, out);
     if (learner) learner->tick(now, serving, out);
     voter.tick(now, out);
-    replica.unreachable().tick(now);
+    unreachable.tick(now);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was designated as leader", out);
     if (const auto& members = replica.members();
@@ -457,7 +469,7 @@ void QuorumPeer::Impl::lead_alone_if_allowed(Outputs& out) {
     if (!replica.hard_state().has_history && !is_founder(replica.hard_state())) succession.note_founding();
     replica.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
     replica.save_members(out);
-    leader.emplace(replica, true, now);
+    leader.emplace(replica, round_trips, unreachable, true, now);
     leader->begin(now, out);
 }
 
@@ -469,7 +481,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     if (voter.election().forms_new()) succession.note_founding();
     if (winner == replica.options().self) {
         replica.note_epoch(succession.begin_leading(out));
-        leader.emplace(replica, false, now);
+        leader.emplace(replica, round_trips, unreachable, false, now);
         leader->begin(now, out);
         for (const auto& [link, waiting] : early_learners.take()) {
             leader->on(now, waiting.opened);
@@ -482,7 +494,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
             .forms_new = voter.election().forms_new(),
             .zabd_leader = failure_detector.is_zabd(winner),
             .newer_leader = voter.election().notification().epoch > replica.epoch_in_votes()};
-        learner.emplace(replica, winner, conditions, now);
+        learner.emplace(replica, lag, winner, conditions, now);
         learner->begin(out);
     }
 }
@@ -567,11 +579,11 @@ bool QuorumPeer::withholds_data() const {
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
 std::optional<ServerId> QuorumPeer::serves_replaced_history() const { return impl_->succession.rival(); }
 std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.unheard(); }
-bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->replica.unreachable().contains(server); }
+bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->unreachable.contains(server); }
 
 Instant QuorumPeer::uptime() const { return impl_->replica.uptime(); }
 bool QuorumPeer::lagging() const { return impl_->lagging; }
-const Lag& QuorumPeer::lag() const { return impl_->replica.lag(); }
+const Lag& QuorumPeer::lag() const { return impl_->lag; }
 bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->link().sends_heartbeats(); }
 bool QuorumPeer::serving() const { return impl_->serving; }
 Instant QuorumPeer::confirmed_at() const { return impl_->confirmed_at; }
@@ -584,7 +596,7 @@ std::optional<ServerId> QuorumPeer::leader() const {
 
 const ConfigurationTracker& QuorumPeer::members() const { return impl_->replica.members(); }
 const PeerReports& QuorumPeer::peer_reports() const { return impl_->consistency_check.peer_reports(); }
-const RoundTrips& QuorumPeer::round_trips() const { return impl_->replica.round_trips(); }
+const RoundTrips& QuorumPeer::round_trips() const { return impl_->round_trips; }
 std::string QuorumPeer::why_cannot_reconfigure(const Membership& next) const {
     return impl_->leader->learners().why_cannot_reconfigure(impl_->now, next);
 }

@@ -289,18 +289,6 @@ void Replica::deliver_up_to(Zxid bound, Outputs& out) {
     }
 }
 
-std::string Replica::lag_text() const {
-    const auto time = std::to_string(lag_.current().count()) + " ms";
-    if (stalled() < lag_.current())
-        return "this server lags " + time + " behind the quorum: check its disk and network";
-    return std::string(disk_.full() ? "our disk is full, and" : "our disk") + " has not finished a write for " + time;
-}
-
-std::string Replica::stall_text() const {
-    if (stalled() <= Lag::kSlow) return {};
-    return "our disk has not finished a write for " + std::to_string(stalled().count() / 1000) + " s";
-}
-
 void Replica::trim() { history_.trim(options_.window_bytes_max, durable_); }
 
 void Replica::deliver(const LogRecord& record, Outputs& out) {

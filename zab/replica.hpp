@@ -18,10 +18,7 @@
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/history.hpp"
-#include "zab/lag.hpp"
 #include "zab/options.hpp"
-#include "zab/round_trips.hpp"
-#include "zab/unreachable_winners.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -66,7 +63,6 @@ public:
     [[nodiscard]] Zxid committed() const { return committed_; }
     [[nodiscard]] Zxid delivered() const { return delivered_; }
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
-    [[nodiscard]] Millis ticks(int count) const { return options_.tick * count; }
     /// How long this process has run, excluding pauses. Timeouts use this clock, so that time in which the process was
     /// stopped or starved of CPU does not count against its peers or its disk.
     [[nodiscard]] Instant uptime() const { return uptime_; }
@@ -94,15 +90,6 @@ public:
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
     /// See DiskState::stalled().
     [[nodiscard]] Millis stalled() const { return disk_.stalled(uptime_, log_busy()); }
-    [[nodiscard]] const Lag& lag() const { return lag_; }
-    /// We lag too much to begin serving.
-    [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
-    /// Call it at every tick. See Lag::Progress.
-    void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }
-    /// "our disk has not finished a write for 1200 ms", or the like.
-    [[nodiscard, gnu::cold]] std::string lag_text() const;
-    /// "our disk has not finished a write for 12 s". Empty unless the disk is slow.
-    [[nodiscard, gnu::cold]] std::string stall_text() const;
     /// We hold a fuzzy snapshot without all the records that make it consistent.
     [[nodiscard]] bool snapshot_incomplete() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] bool is_member() const { return members_.names(options_.self); }
@@ -114,14 +101,6 @@ public:
     }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
-    [[nodiscard]] const UnreachableWinners& unreachable() const { return unreachable_; }
-    [[nodiscard]] UnreachableWinners& unreachable() { return unreachable_; }
-    [[nodiscard]] const RoundTrips& round_trips() const { return round_trips_; }
-    [[nodiscard]] RoundTrips& round_trips() { return round_trips_; }
-    /// See RoundTrips. ZooKeeper would ignore it.
-    [[nodiscard]] std::uint8_t remoteness(ServerId voter) const {
-        return hard_state_.mixed() ? 0 : round_trips_.remoteness(voter, members_.committed().membership);
-    }
 
     void recover(const Logged& logged);
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
@@ -214,9 +193,6 @@ private:
     Zxid delivered_;
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
     DiskState disk_;
-    Lag lag_;
-    UnreachableWinners unreachable_;
-    RoundTrips round_trips_{options_.self};
     bool deliveries_held_ = false;
     bool delivers_early_ = false;
     Epoch epoch_noted_ = 0;

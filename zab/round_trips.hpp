@@ -43,6 +43,10 @@ public:
     [[nodiscard]] std::optional<ServerId> nearer_than(ServerId voter, const Membership& membership) const;
     /// to_quorum() of a remote voter in steps of 10 ms, else 0.
     [[nodiscard]] std::uint8_t remoteness(ServerId voter, const Membership& membership) const;
+    /// The remoteness() that ranks a voter. It is 0 in a `mixed` ensemble, because ZooKeeper would ignore it.
+    [[nodiscard]] std::uint8_t remoteness_in_votes(ServerId voter, const Membership& membership, bool mixed) const {
+        return mixed ? 0 : remoteness(voter, membership);
+    }
 
 private:
     struct Peer {

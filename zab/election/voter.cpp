@@ -20,9 +20,10 @@ constexpr Millis kCorrectionInterval{100};  // between two answers to servers th
 
 }  // namespace
 
-Voter::Voter(Replica& replica, const Evidence& evidence)
+Voter::Voter(Replica& replica, const Evidence& evidence, const RoundTrips& round_trips)
     : replica_(replica),
       evidence_(evidence),
+      round_trips_(round_trips),
       election_(replica.options().self, replica.options().membership, replica.options().config_text,
                 replica.options().autocreate) {}
 
@@ -66,6 +67,8 @@ void Voter::begin_round(Instant now, Outputs& out) {
     const bool awaits_archive = evidence_.awaits_archive();
     if (!replica_.proves_nothing() && !awaits_archive) zxid = last;
     evidence_revision_ = evidence_.revision();
+    const auto remoteness = round_trips_.remoteness_in_votes(replica_.options().self,
+                                                             replica_.members().committed().membership, state.mixed());
     election_.begin(now,
                     {.zxid = zxid,
                      .current_epoch = replica_.epoch_in_votes(),
@@ -76,7 +79,7 @@ void Voter::begin_round(Instant now, Outputs& out) {
                      .priority = replica_.options().priority,
                      .designated = next_leader.designated,
                      .yields_for = now < yields_until_ ? yield_time_ : Millis(0),
-                     .remoteness = replica_.remoteness(replica_.options().self),
+                     .remoteness = remoteness,
                      .has_records = replica_.identity().branch.last != Zxid{},
                      .copy = replica_.holds_copy() && !awaits_archive ? std::optional(last) : std::nullopt,
                      .awaits_archive = awaits_archive,
@@ -141,7 +144,7 @@ void Voter::withdraw(Outputs& out) {
 std::string Voter::why_no_leader(Instant now) const {
     ZABD_ASSERT(!has_role());
     if (looking() || disk_ready()) return election_.why_no_leader(now);
-    const auto stall = replica_.stall_text();
+    const auto stall = stall_text(replica_.stalled());
     if (stall.empty()) return "no leader yet: this server is writing to its disk, and then votes.";
     return "no leader yet: " + stall + ", and until then this server cannot vote.";
 }

@@ -18,7 +18,9 @@
 #include "zab/election/election.hpp"
 #include "zab/events.hpp"
 #include "zab/evidence.hpp"
+#include "zab/lag.hpp"
 #include "zab/replica.hpp"
+#include "zab/round_trips.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -79,7 +81,7 @@ public:
     };
 
     /// The arguments outlive this.
-    Voter(Replica& replica, const Evidence& evidence);
+    Voter(Replica& replica, const Evidence& evidence, const RoundTrips& round_trips);
 
     /// Recovery is over, and there are other members.
     void start(Instant now) { look_again_at_ = now; }
@@ -131,6 +133,7 @@ private:
 
     Replica& replica_;
     const Evidence& evidence_;
+    const RoundTrips& round_trips_;
     std::size_t evidence_revision_ = 0;  // of this round
     Election election_;
     ElectionBackoff backoff_;

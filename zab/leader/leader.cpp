@@ -32,10 +32,11 @@ std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId 
 
 }  // namespace
 
-Leader::Leader(Replica& replica, bool standalone, Instant now)
+Leader::Leader(Replica& replica, const RoundTrips& round_trips, const UnreachableWinners& unreachable, bool standalone,
+               Instant now)
     : replica_(replica),
       epoch_(replica, standalone, now),
-      learners_(replica, epoch_, now),
+      learners_(replica, epoch_, round_trips, unreachable, now),
       discovery_(replica, epoch_, learners_),
       broadcast_(replica, epoch_, learners_),
       confirmations_(replica, learners_),
@@ -305,23 +306,24 @@ void Leader::on(Instant now, const StepDown&) {
     if (auto why = transfer_.finish()) fail(std::move(*why));
 }
 
-void Leader::tick(Instant now, Outputs& out) {
+void Leader::tick(Instant now, const Lag& own_lag, Outputs& out) {
     if (epoch_.standalone()) return;
     learners_.check_quorum(now);
     review_learners(now, out);
     learners_.keep_alive(now, out);
     discovery_.tick(now, out);
     check_learners(now, out);
-    check_lag();
+    check_lag(own_lag);
     check_disk_space(now, out);
     if (!epoch_.established()) {
-        const auto limit = replica_.ticks(replica_.options().init_limit);
+        const auto limit = replica_.options().init_timeout();
         if (now - epoch_.progress_at() > limit)
             fail("no quorum has followed, and no progress was made for " + std::to_string(limit.count()) +
                  " ms (initLimit)");
         return;
     }
-    if (accepts() && !transfer_.cooling_down(now) && transfer_.wanted_for_priority(now, out)) on(now, StepDown{});
+    if (accepts() && !transfer_.cooling_down(now) && transfer_.wanted_for_priority(now, own_lag, out))
+        on(now, StepDown{});
     transfer_.tick(now, out);
     confirmations_.include_newcomers(out);
 }
@@ -335,11 +337,10 @@ void Leader::check_learners(Instant now, Outputs& out) {
     for (const auto& [learner, why] : lost) drop(now, *learner, why, out);
 }
 
-void Leader::check_lag() {
-    const auto lag = replica_.lag().current();
-    if (lag > replica_.ticks(replica_.options().sync_limit) ||
-        (lag > Lag::kSlow && learners_.quorum_lags_less(lag / 2)))
-        fail(replica_.lag_text());
+void Leader::check_lag(const Lag& own_lag) {
+    const auto lag = own_lag.current();
+    if (lag > replica_.options().sync_timeout() || (lag > Lag::kSlow && learners_.quorum_lags_less(lag / 2)))
+        fail(own_lag.text(replica_.stalled(), replica_.disk().full()));
 }
 
 void Leader::check_disk_space(Instant now, Outputs& out) {
@@ -350,7 +351,8 @@ void Leader::check_disk_space(Instant now, Outputs& out) {
 }
 
 std::string Leader::why_not_serving() const {
-    if (const auto stall = replica_.stall_text(); !stall.empty()) return "elected as leader, but " + stall + ".";
+    if (const auto stall = stall_text(replica_.stalled()); !stall.empty())
+        return "elected as leader, but " + stall + ".";
     if (epoch_.established()) return "leading, and still applying what was committed before.";
     if (auto why = discovery_.why_blocked(); !why.empty()) return why;
     return "elected as leader, but no quorum follows yet." + learners_.waiting_for();

@@ -18,6 +18,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
+#include "zab/lag.hpp"
 #include "zab/leader/broadcast.hpp"
 #include "zab/leader/confirmations.hpp"
 #include "zab/leader/discovery.hpp"
@@ -26,6 +27,8 @@
 #include "zab/leader/learner_handler.hpp"
 #include "zab/leader/learners.hpp"
 #include "zab/replica.hpp"
+#include "zab/round_trips.hpp"
+#include "zab/unreachable_winners.hpp"
 
 #include <optional>
 #include <set>
@@ -35,8 +38,10 @@ namespace zabd::zab {
 
 class Leader {
 public:
-    /// `standalone`: there are no other members. We lead from the start, in the epoch of our history.
-    Leader(Replica& replica, bool standalone, Instant now);
+    /// `standalone`: there are no other members. We lead from the start, in the epoch of our history. The other
+    /// arguments outlive this.
+    Leader(Replica& replica, const RoundTrips& round_trips, const UnreachableWinners& unreachable, bool standalone,
+           Instant now);
     Leader(const Leader&) = delete;  // the parts refer to each other
 
     void begin(Instant now, Outputs& out);
@@ -59,7 +64,7 @@ public:
     void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.
     void on_storage_progress(Instant now, Outputs& out);
-    void tick(Instant now, Outputs& out);
+    void tick(Instant now, const Lag& own_lag, Outputs& out);
 
     /// Why we cannot lead any more; nullopt while we can.
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
@@ -90,7 +95,7 @@ private:
     void review_learners(Instant now, Outputs& out);
     void check_learners(Instant now, Outputs& out);
     void process_heartbeats(Instant now, LearnerHandler& learner, Outputs& out);
-    void check_lag();
+    void check_lag(const Lag& own_lag);
     void check_disk_space(Instant now, Outputs& out);
 
     void handle_rejection(Instant now, std::optional<Rejection> rejection, const LearnerHandler& learner, Outputs& out);

@@ -15,15 +15,15 @@ constexpr Millis kTransferCooldown{10'000};  // after an automatic attempt to st
 
 bool LeadershipTransfer::possible() const {
     return !epoch_.standalone() && epoch_.may_serve() &&
-           std::ranges::any_of(learners_, [](const auto& entry) { return entry.second.could_lead(); });
+           std::ranges::any_of(learners_, [this](const auto& entry) { return learners_.could_lead(entry.second); });
 }
 
 bool LeadershipTransfer::wanted_for_disk_space(Instant now, Outputs& out) {
     ZABD_ASSERT(replica_.disk().full());
     ZABD_ASSERT(!stepping_down());
     ZABD_ASSERT(!cooling_down(now));
-    const auto has_disk_space = [](const auto& entry) {
-        return entry.second.could_lead() && !entry.second.liveness().disk_full();
+    const auto has_disk_space = [this](const auto& entry) {
+        return learners_.could_lead(entry.second) && !entry.second.liveness().disk_full();
     };
     if (std::ranges::none_of(learners_, has_disk_space)) return false;
     attempt_at_ = now + kTransferCooldown;
@@ -31,14 +31,14 @@ bool LeadershipTransfer::wanted_for_disk_space(Instant now, Outputs& out) {
     return true;
 }
 
-bool LeadershipTransfer::wanted_for_priority(Instant now, Outputs& out) {
+bool LeadershipTransfer::wanted_for_priority(Instant now, const Lag& own_lag, Outputs& out) {
     ZABD_ASSERT(!stepping_down());
     ZABD_ASSERT(!cooling_down(now));
     for (const auto& [link, learner] : learners_) {
         const auto priority = learner.info().priority;
-        if (priority <= replica_.options().priority || !learner.could_lead() || learner.liveness().disk_full())
+        if (priority <= replica_.options().priority || !learners_.could_lead(learner) || learner.liveness().disk_full())
             continue;
-        if (learner.lag().recent() > std::max(Lag::kNegligible, replica_.lag().recent()) ||
+        if (learner.lag().recent() > std::max(Lag::kNegligible, own_lag.recent()) ||
             !learner.why_not_ready(now).empty())
             continue;
         attempt_at_ = now + kTransferCooldown;

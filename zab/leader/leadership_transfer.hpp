@@ -12,6 +12,7 @@
 #include "base/assert.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "zab/lag.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learners.hpp"
 #include "zab/replica.hpp"
@@ -40,7 +41,7 @@ public:
     /// Requires that our disk is full. True: the caller should step down, and the reason has been logged.
     [[nodiscard]] bool wanted_for_disk_space(Instant now, Outputs& out);
     /// True: the caller should step down for a follower with a higher priority, and the reason has been logged.
-    [[nodiscard]] bool wanted_for_priority(Instant now, Outputs& out);
+    [[nodiscard]] bool wanted_for_priority(Instant now, const Lag& own_lag, Outputs& out);
     void step_down(Instant now);
     /// Why the leadership ends now; nullopt: it continues.
     [[nodiscard]] std::optional<std::string> finish() {

@@ -258,11 +258,6 @@ bool LearnerHandler::no_history() const {
     return info_.no_history && !(info_.intact && epoch_.history_initial() == Zxid{});
 }
 
-bool LearnerHandler::could_lead() const {
-    return up_to_date() && votes_ && replica_.members().joint().may_lead(server()) &&
-           !replica_.unreachable().contains(server());
-}
-
 LearnerStatus LearnerHandler::status() const {
     ZABD_ASSERT(phase_ != Phase::kNew);
     return {.server = server(),
@@ -283,7 +278,7 @@ LearnerStatus LearnerHandler::status() const {
 std::string LearnerHandler::why_lost(Instant now) const {
     if (dismissed_at_ && (!up_to_date() || now - *dismissed_at_ >= kFarewell)) return "is not a member any more";
     const auto& options = replica_.options();
-    const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
+    const auto limit = phase_ >= Phase::kAcked ? options.sync_timeout() : options.init_timeout();
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
     if (liveness_.silent_for(now) > limit) return "has been silent" + for_too_long();
     // A zabd learner knows its lag, and protects its clients by itself, so it only has to make progress.
@@ -295,9 +290,9 @@ std::string LearnerHandler::why_lost(Instant now) const {
 
 std::string LearnerHandler::why_not_ready(Instant now) const {
     if (!up_to_date()) return "is still synchronising";
-    if (!liveness_.heard_within(now, replica_.ticks(2))) return "is silent";
+    if (!liveness_.heard_within(now, 2 * replica_.options().tick)) return "is silent";
     if (feed_.observes() && !info_.reconfigures) return "is a ZooKeeper observer, which acknowledges nothing";
-    if (lag_.current() > replica_.ticks(2) || feed_.reading() != 0) return "lags at " + hex(status().acked);
+    if (lag_.current() > 2 * replica_.options().tick || feed_.reading() != 0) return "lags at " + hex(status().acked);
     return "";
 }
 

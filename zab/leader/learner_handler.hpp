@@ -16,6 +16,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
+#include "zab/lag.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_feed.hpp"
 #include "zab/leader/learner_liveness.hpp"
@@ -117,8 +118,6 @@ public:
     [[nodiscard]] bool no_history() const;
     /// The learner had promised our epoch already, perhaps to another leader. Such a promise does not count.
     [[nodiscard]] bool promised_before() const { return promised_before_; }
-    /// The learner is an up-to-date voter that may lead, and whose quorum port has not failed us.
-    [[nodiscard]] bool could_lead() const;
     [[nodiscard]] LearnerStatus status() const;
     /// Why the leader must drop this learner, or "". This and the next function return the rest of a sentence that
     /// begins with the learner's name.

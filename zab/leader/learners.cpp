@@ -91,12 +91,11 @@ bool Learners::hears_quorum(Instant now, Millis within) const {
 }
 
 void Learners::check_quorum(Instant now) {
-    quorum_.partitioned = epoch_.established() && !hears_quorum(now, replica_.ticks(replica_.options().sync_limit));
+    quorum_.partitioned = epoch_.established() && !hears_quorum(now, replica_.options().sync_timeout());
 }
 
 std::string Learners::why_partitioned(Instant now) const {
-    return "lost the quorum: not heard:" +
-           voters_other_than(voters_heard(now, replica_.ticks(replica_.options().sync_limit)));
+    return "lost the quorum: not heard:" + voters_other_than(voters_heard(now, replica_.options().sync_timeout()));
 }
 
 std::set<ServerId> Learners::voters_heard(Instant now, Millis within) const {
@@ -156,6 +155,11 @@ void Learners::end_mixed_if_all_are_zabd(Outputs& out) {
 
 // --- who could lead --------------------------------------------------------------------------------------------------
 
+bool Learners::could_lead(const LearnerHandler& learner) const {
+    return learner.up_to_date() && learner.votes() && membership().may_lead(learner.server()) &&
+           !unreachable_.contains(learner.server());
+}
+
 bool Learners::quorum_lags_less(Millis lag) const {
     std::set<ServerId> ahead;
     for (const auto& [link, learner] : by_link_) {
@@ -169,11 +173,13 @@ bool Learners::quorum_lags_less(Millis lag) const {
 std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) const {
     const LearnerHandler* best = nullptr;
     const auto rank = [this](const LearnerHandler& learner) {
+        const auto remoteness = round_trips_.remoteness_in_votes(
+            learner.server(), replica_.members().committed().membership, replica_.hard_state().mixed());
         return std::tuple(!learner.liveness().disk_full(), learner.lag().recent() <= Lag::kSlow,
-                          learner.info().priority, -replica_.remoteness(learner.server()), learner.server());
+                          learner.info().priority, -remoteness, learner.server());
     };
     for (const auto& [link, learner] : by_link_) {
-        if (!learner.could_lead() || learner.feed().acked() != replica_.history().last()) continue;
+        if (!could_lead(learner) || learner.feed().acked() != replica_.history().last()) continue;
         if ((replica_.disk().full() && learner.liveness().disk_full()) || learner.info().priority < priority_min)
             continue;
         if (!best || rank(learner) > rank(*best)) best = &learner;

@@ -17,6 +17,8 @@
 #include "zab/learner_status.hpp"
 #include "zab/membership.hpp"
 #include "zab/replica.hpp"
+#include "zab/round_trips.hpp"
+#include "zab/unreachable_winners.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -30,9 +32,10 @@ namespace zabd::zab {
 
 class Learners {
 public:
-    /// `replica` and `epoch` outlive this.
-    Learners(Replica& replica, const LeaderEpoch& epoch, Instant now)
-        : replica_(replica), epoch_(epoch), ping_at_(now) {}
+    /// The arguments outlive this.
+    Learners(Replica& replica, const LeaderEpoch& epoch, const RoundTrips& round_trips,
+             const UnreachableWinners& unreachable, Instant now)
+        : replica_(replica), epoch_(epoch), round_trips_(round_trips), unreachable_(unreachable), ping_at_(now) {}
 
     void add(Instant now, const LinkOpened& opened);
     /// Returns the learner that had this link, if there was one.
@@ -74,6 +77,8 @@ public:
     [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
     /// Members, old or new, that are not connected.
     [[nodiscard]] std::vector<ServerId> absent() const;
+    /// The learner is an up-to-date voter that may lead, and whose quorum port has not failed us.
+    [[nodiscard]] bool could_lead(const LearnerHandler& learner) const;
     /// A quorum of followers, without us, has less recent lag than this.
     [[nodiscard]] bool quorum_lags_less(Millis lag) const;
     /// Of the followers with our whole history, and at least that priority, the one that would win an election.
@@ -98,6 +103,8 @@ private:
 
     Replica& replica_;
     const LeaderEpoch& epoch_;
+    const RoundTrips& round_trips_;
+    const UnreachableWinners& unreachable_;
     std::map<LinkId, LearnerHandler> by_link_;
     std::optional<Zxid> unreadable_after_;
     Instant ping_at_;

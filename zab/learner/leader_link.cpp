@@ -68,7 +68,7 @@ void LeaderLink::send_touches(Instant now, std::string_view touches, Outputs& ou
 wire::Alive LeaderLink::next_alive(Instant now) const {
     auto alive = echo_.next(now, now);
     alive.disk_full = replica_.disk().full();
-    alive.lag_ms = static_cast<std::int32_t>(replica_.lag().recent().count());
+    alive.lag_ms = static_cast<std::int32_t>(own_lag_.recent().count());
     return alive;
 }
 

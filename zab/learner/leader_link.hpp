@@ -12,6 +12,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/heartbeats.hpp"
+#include "zab/lag.hpp"
 #include "zab/replica.hpp"
 
 #include <optional>
@@ -23,9 +24,9 @@ namespace zabd::zab {
 
 class LeaderLink {
 public:
-    /// We begin to dial. `replica` outlives this.
-    LeaderLink(const Replica& replica, ServerId leader, Instant now)
-        : replica_(replica), leader_(leader), heard_(now), progress_sent_(now) {}
+    /// We begin to dial. `replica` and `own_lag` outlive this.
+    LeaderLink(const Replica& replica, const Lag& own_lag, ServerId leader, Instant now)
+        : replica_(replica), own_lag_(own_lag), leader_(leader), heard_(now), progress_sent_(now) {}
 
     void open(Instant now, LinkId link);
     void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
@@ -69,6 +70,7 @@ private:
     [[nodiscard]] wire::Alive next_alive(Instant now) const;
 
     const Replica& replica_;
+    const Lag& own_lag_;
     ServerId leader_;
     LinkId id_ = LinkId::kNone;
     Instant heard_;

@@ -11,9 +11,10 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
-Learner::Learner(Replica& replica, ServerId leader, Promise::Conditions conditions, Instant now)
+Learner::Learner(Replica& replica, const Lag& own_lag, ServerId leader, Promise::Conditions conditions, Instant now)
     : replica_(replica),
-      link_(replica, leader, now),
+      own_lag_(own_lag),
+      link_(replica, own_lag, leader, now),
       promise_(replica, link_, conditions),
       receiver_(replica, link_, promise_) {}
 
@@ -24,21 +25,17 @@ void Learner::end(Outputs& out) const {
 
 // --- the link --------------------------------------------------------------------------------------------------------
 
-void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
+void Learner::on(Instant now, const LinkOpened& opened, bool distant, Outputs& out) {
     if (!dialling()) {
         out.emplace_back(CloseLink{opened.link, "this server follows " + server_name(leader()) + " and does not lead"});
         return;
     }
-    replica_.unreachable().forget(leader());
     link_.open(now, opened.link);
-    promise_.send_info(receiver_.observes(), out);
+    promise_.send_info(receiver_.observes(), distant, out);
 }
 
-/// ZooKeeper opens its quorum port only when it knows that it leads, so a refusal there means nothing.
-void Learner::on(Instant now, const DialFailed&) {
-    if (!dialling()) return;
-    if (promise_.zabd_leader()) replica_.unreachable().add(now, leader());
-    link_.fail("cannot connect to the leader " + server_name(leader()));
+void Learner::on(const DialFailed&) {
+    if (dialling()) link_.fail("cannot connect to the leader " + server_name(leader()));
 }
 
 void Learner::on_leader_lost() {
@@ -127,10 +124,10 @@ void Learner::tick(Instant now, bool serving, Outputs& out) {
     const bool syncing = phase < kAcked;
     if (phase == kFlushing || phase == kSavingEpoch) link_.reset_timeout(now);
     if (promise_.zabd_leader() && phase > kWaiting && syncing) link_.report_progress(now, out);
-    const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
+    const auto limit = syncing ? options.init_timeout() : options.sync_timeout();
     link_.send_alive(now, out);
     if (!receiver_.up_to_date()) check_link();
-    check_lag(replica_.ticks(serving ? options.sync_limit : options.init_limit));
+    check_lag(serving ? options.sync_timeout() : options.init_timeout());
     if (link_.silent_for(now) > limit)
         link_.fail("the leader " + server_name(leader()) + " has been silent for more than " +
                    std::to_string(limit.count()) + (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
@@ -143,9 +140,10 @@ void Learner::check_lag(Millis limit) {
     local_lag_.measure(now,
                        {replica_.committed(), std::min(replica_.durable(), replica_.delivered()), replica_.stalled()});
     if (std::exchange(received_, replica_.history().last()) != replica_.history().last()) received_at_ = now;
-    if (replica_.lag().current() <= limit) return;
+    if (own_lag_.current() <= limit) return;
     const bool only_link_is_slow = local_lag_.current() <= Lag::kSlow && now - received_at_ <= limit;
-    if (!only_link_is_slow || !link_.sends_heartbeats()) link_.fail(replica_.lag_text());
+    if (!only_link_is_slow || !link_.sends_heartbeats())
+        link_.fail(own_lag_.text(replica_.stalled(), replica_.disk().full()));
 }
 
 /// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The timeout grows with the
@@ -165,7 +163,9 @@ Zxid Learner::committed_known() const {
     return std::max(replica_.committed(), receiver_.up_to_date() ? link_.last_alive().committed : Zxid{});
 }
 
-bool Learner::may_serve() const { return receiver_.may_serve() && !replica_.lags_far(); }
+bool Learner::may_serve() const {
+    return receiver_.may_serve() && own_lag_.current() <= replica_.options().serving_lag_max();
+}
 
 /// While a snapshot is sent, its progress counts instead.
 bool Learner::misses_leader() const {
@@ -194,7 +194,7 @@ std::string Learner::why_not_serving() const {
     using enum ReplicationReceiver::Phase;
     const auto whom = "the leader " + server_name(leader());
     const auto waits_for_disk = [&] {
-        const auto stall = replica_.stall_text();
+        const auto stall = stall_text(replica_.stalled());
         return "following " + whom + (stall.empty() ? ", and writing to our disk." : ", but " + stall + ".");
     };
     if (dialling()) return "connecting to " + whom + ".";

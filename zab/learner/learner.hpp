@@ -29,14 +29,16 @@ namespace zabd::zab {
 
 class Learner {
 public:
-    Learner(Replica& replica, ServerId leader, Promise::Conditions conditions, Instant now);
+    /// The references outlive this.
+    Learner(Replica& replica, const Lag& own_lag, ServerId leader, Promise::Conditions conditions, Instant now);
     Learner(const Learner&) = delete;  // the parts refer to each other
 
     void begin(Outputs& out) const { out.emplace_back(DialLeader{leader()}); }
     void end(Outputs& out) const;
 
-    void on(Instant now, const LinkOpened& opened, Outputs& out);
-    void on(Instant now, const DialFailed& failed);
+    /// `distant`: see RoundTrips::is_distant().
+    void on(Instant now, const LinkOpened& opened, bool distant, Outputs& out);
+    void on(const DialFailed& failed);
     /// The election link to the leader broke: if it has not accepted our quorum link yet, it never will.
     void on_leader_lost();
     void on(const LinkClosed& closed);
@@ -78,6 +80,7 @@ private:
     void check_lag(Millis limit);
 
     Replica& replica_;
+    const Lag& own_lag_;  // behind the ensemble
     LeaderLink link_;
     Promise promise_;
     ReplicationReceiver receiver_;

@@ -14,10 +14,10 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
-void Promise::send_info(bool observes, Outputs& out) {
+void Promise::send_info(bool observes, bool distant, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kDialling);
     phase_ = Phase::kInfoSent;
-    early_up_to_date_ = replica_.round_trips().is_distant(link_.leader());
+    early_up_to_date_ = distant;
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
     const auto identity = last == Zxid{} ? HistoryIdentity{} : replica_.identity();

@@ -49,8 +49,8 @@ public:
           newer_leader_(conditions.newer_leader),
           zabd_(conditions.zabd_leader) {}
 
-    /// The link has opened.
-    void send_info(bool observes, Outputs& out);
+    /// The link has opened. A `distant` leader is asked for an early UPTODATE.
+    void send_info(bool observes, bool distant, Outputs& out);
     /// If we are `up_to_date`, a second LEADERINFO may bring a rotated key.
     [[gnu::cold]] void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
     /// The accepted epoch is on disk.

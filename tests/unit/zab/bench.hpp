@@ -55,6 +55,9 @@ struct Bench {
     Instant now{};
     Outputs out;
     Replica replica;
+    Lag lag;
+    RoundTrips round_trips{replica.options().self};
+    UnreachableWinners unreachable;
     Evidence evidence{replica};
 };
 
@@ -107,7 +110,7 @@ struct LeaderBench : Bench {
     }
 
     LeaderEpoch epoch{replica, false, now};
-    Learners learners{replica, epoch, now};
+    Learners learners{replica, epoch, round_trips, unreachable, now};
     Discovery discovery{replica, epoch, learners};
     Broadcast broadcast{replica, epoch, learners};
 };
@@ -116,7 +119,7 @@ struct LeaderBench : Bench {
 struct LearnerBench : Bench {
     explicit LearnerBench(HardState found = usual_state()) : Bench(std::move(found)) {
         link.open(now, LinkId{7});
-        promise.send_info(false, out);
+        promise.send_info(false, false, out);
         out.clear();
     }
     void hear_of_epoch(Epoch epoch) {
@@ -130,7 +133,7 @@ struct LearnerBench : Bench {
         out.clear();
     }
 
-    LeaderLink link{replica, ServerId{2}, now};
+    LeaderLink link{replica, lag, ServerId{2}, now};
     Promise promise{replica, link, {.zabd_leader = true}};
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 TEST_CASE("a server votes only when its disk has finished, and abstains if that takes long", "[zab][election]") {
     Bench bench;
-    Voter voter(bench.replica, bench.evidence);
+    Voter voter(bench.replica, bench.evidence, bench.round_trips);
     bench.replica.accept_epoch(1, {}, bench.out);
     voter.start(bench.now);
     CHECK_FALSE(voter.elect(bench.now, bench.out));
@@ -29,7 +29,7 @@ TEST_CASE("a server votes only when its disk has finished, and abstains if that 
 
 TEST_CASE("a server that waits for its disk blames it only after a second", "[zab][election]") {
     Bench bench;
-    Voter voter(bench.replica, bench.evidence);
+    Voter voter(bench.replica, bench.evidence, bench.round_trips);
     bench.replica.accept_epoch(1, {}, bench.out);
     voter.start(bench.now);
     bench.wait(Millis(1000));
@@ -41,7 +41,7 @@ TEST_CASE("a server that waits for its disk blames it only after a second", "[za
 
 TEST_CASE("a designated leader wins without votes, unless its time is over", "[zab][election]") {
     Bench bench;
-    Voter voter(bench.replica, bench.evidence);
+    Voter voter(bench.replica, bench.evidence, bench.round_trips);
     voter.end_role(bench.now, {.designated = ServerId{3}});
     const bool late = GENERATE(false, true);
     bench.wait(Millis(late ? 2000 : 1950));

@@ -34,7 +34,7 @@ TEST_CASE("a follower with a higher priority takes over when it has kept up for 
     const auto wanted_after = [&](Millis time) {
         bench.wait(time);
         follower.measure_lag();
-        return transfer.wanted_for_priority(bench.now, bench.out);
+        return transfer.wanted_for_priority(bench.now, bench.lag, bench.out);
     };
     CHECK_FALSE(wanted_after(Millis(2950)));
     CHECK(wanted_after(Millis(50)));
