@@ -7,20 +7,7 @@
 
 namespace zabd::zab {
 
-void DiskState::begin_save(Instant now) {
-    if (saves_pending_++ == 0) save_progress_at_ = now;
-}
-
-void DiskState::mark_members() {
-    ZABD_ASSERT(saves_pending_ > saves_until_members_);
-    saves_until_members_ = saves_pending_;
-}
-
 void DiskState::finish_save(Instant now) {
-    ZABD_ASSERT(saves_pending_ > 0);
-    --saves_pending_;
-    if (saving_members()) --saves_until_members_;
-    ZABD_ASSERT(saves_until_members_ <= saves_pending_);
     save_progress_at_ = now;
     if (rewriting()) note_log_progress(now);  // an installation waits for the saves before it
 }
@@ -41,10 +28,10 @@ void DiskState::on(Instant now, const CheckpointStep& step) {
     if (std::exchange(checkpoint_step_, step.number) != step.number) checkpoint_progress_at_ = now;
 }
 
-Millis DiskState::stalled(Instant now, bool log_busy) const {
+Millis DiskState::stalled(Instant now, Pending pending) const {
     auto since = now;
-    if (log_busy) since = std::min(since, log_progress_at_);
-    if (saving()) since = std::min(since, save_progress_at_);
+    if (pending.log) since = std::min(since, log_progress_at_);
+    if (pending.hard_state) since = std::min(since, save_progress_at_);
     if (checkpoint_step_ != 0) since = std::min(since, checkpoint_progress_at_ + kCheckpointStepMax);
     return now - since;
 }

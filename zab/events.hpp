@@ -384,5 +384,6 @@ using Output =
                  AwaitDrained, CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot,
                  StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed,
                  Revoked, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
+using Outputs = std::vector<Output>;
 
 }  // namespace zabd::zab

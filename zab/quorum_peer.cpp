@@ -6,6 +6,7 @@
 #include "zab/election/voter.hpp"
 #include "zab/evidence.hpp"
 #include "zab/failure_detector.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/leader/early_learners.hpp"
 #include "zab/leader/leader.hpp"
 #include "zab/learner/learner.hpp"
@@ -58,11 +59,14 @@ Options without_window(Options options) {
 
 struct QuorumPeer::Impl {
     Impl(const Options& options, const Recovered& recovered)
-        : standalone(options.standalone()), replica(standalone ? without_window(options) : options, recovered) {}
+        : standalone(options.standalone()),
+          members(options, recovered.hard_state.members),
+          hard_state(options, recovered.hard_state, members),
+          replica(standalone ? without_window(options) : options, recovered, hard_state, members) {}
 
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
-    void on(const Inherited& inherited, Outputs&) { replica.set_recorded(inherited.recorded); }
+    void on(const Inherited& inherited, Outputs&) { hard_state.set_recorded(inherited.recorded); }
     void on(const ArchiveRead& read, Outputs&) { evidence.on(read); }
     void on(const Start& start, Outputs& out);
     void on(const Tick& tick, Outputs& out);
@@ -74,15 +78,15 @@ struct QuorumPeer::Impl {
         if (leader && serving) leader->on(now, invite, out);
     }
     void on(const LogDurable& durable, Outputs& out);
-    void on(const LogTruncated&, Outputs& out);
-    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_log_progress(replica.uptime()); }
-    void on(const CheckpointStep& step, Outputs&) { replica.disk().on(replica.uptime(), step); }
-    void on(const LogSpaceLow& log, Outputs&) { replica.disk().on(log); }
+    void on(const LogTruncated& truncated, Outputs& out);
+    void on(const LogReportsDelayed& delayed, Outputs&) { replica.on(delayed); }
+    void on(const CheckpointStep& step, Outputs&) { replica.on(step); }
+    void on(const LogSpaceLow& log, Outputs&) { replica.on(log); }
     void on(const HoldDeliveries& hold, Outputs& out) {
         replica.on(hold);
         on_storage_progress(out);
     }
-    void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
+    void on(const DiskFull& disk, Outputs&) { replica.on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);
     void on(const HardStateSaved& saved, Outputs& out);
@@ -103,7 +107,7 @@ struct QuorumPeer::Impl {
         consistency_check.on(received, out);
         if (serving && learner && learner->leader() == received.from)
             consistency_check.on_leaders_report(received.report);
-        if (serving) replica.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
+        if (serving) save_keeper_support(out);
         round_trips.on_report(now, received.from, received.report.timing);
         if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
@@ -124,7 +128,11 @@ struct QuorumPeer::Impl {
     /// The sender serves, and might lead next.
     [[nodiscard]] bool wants_standby(const ReportReceived& received) const {
         return round_trips.is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
-               replica.members().joint().may_lead(received.from) && (leader || learner->leader() != received.from);
+               members.joint().may_lead(received.from) && (leader || learner->leader() != received.from);
+    }
+    void save_keeper_support(Outputs& out) {
+        if (!replica.disk().full())
+            hard_state.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
     }
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
@@ -141,6 +149,8 @@ struct QuorumPeer::Impl {
     void notify(ServerId server, Outputs& out) const;
 
     bool standalone;
+    ConfigurationTracker members;
+    HardStateTracker hard_state;
     Replica replica;
     Lag lag;
     RoundTrips round_trips{replica.options().self};
@@ -149,7 +159,7 @@ struct QuorumPeer::Impl {
     Voter voter{replica, evidence, round_trips};
     FailureDetector failure_detector{replica, voter, unreachable};
     ConsistencyCheck consistency_check{replica};
-    Succession succession{replica, evidence};
+    Succession succession{replica, hard_state, evidence};
     EarlyLearners early_learners{replica.options().init_timeout()};
     UnservedReport unserved;
     std::optional<Leader> leader;
@@ -180,7 +190,6 @@ void QuorumPeer::step(Instant now, const Input& input, std::vector<Output>& out)
     ZABD_ASSERT(self.replica.delivered() <= self.replica.committed());
     ZABD_ASSERT(self.replica.committed() <= self.replica.history().last());
     ZABD_ASSERT(self.replica.durable() <= self.replica.history().last());
-    ZABD_ASSERT(self.replica.hard_state().current_epoch <= self.replica.hard_state().accepted_epoch);
     ZABD_ASSERT(!self.leader || !self.learner);
     ZABD_ASSERT(self.standalone || self.voter.has_role() == (self.leader || self.learner));
     ZABD_ASSERT(!self.voter.looking() || (!self.leader && !self.learner));
@@ -206,7 +215,7 @@ void QuorumPeer::Impl::on(const Start& start, Outputs& out) {
     evidence.start();
     succession.start(out);
     if (standalone) return;
-    replica.save_members(out);
+    hard_state.save_members(out);
     voter.start(now);
 }
 
@@ -223,8 +232,8 @@ void QuorumPeer::Impl::on(const LogDurable& durable, Outputs& out) {
     on_storage_progress(out);
 }
 
-void QuorumPeer::Impl::on(const LogTruncated&, Outputs& out) {
-    replica.disk().finish_rewrite(replica.uptime());
+void QuorumPeer::Impl::on(const LogTruncated& truncated, Outputs& out) {
+    replica.on(truncated);
     on_storage_progress(out);
 }
 
@@ -254,9 +263,9 @@ void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
         if (learner->dialling()) unreachable.forget(learner->leader());
         return learner->on(now, opened, round_trips.is_distant(learner->leader()), out);
     }
-    const auto& membership = replica.members().joint();
-    const auto members = membership.voters().size() + membership.observers().size();
-    if (opened.dialled || voter.abstains() || early_learners.size() >= 4 * members) {
+    const auto& membership = members.joint();
+    const auto servers = membership.voters().size() + membership.observers().size();
+    if (opened.dialled || voter.abstains() || early_learners.size() >= 4 * servers) {
         out.emplace_back(CloseLink{opened.link, "this server does not lead"});
     } else {
         early_learners.add(now, opened);
@@ -289,7 +298,7 @@ void QuorumPeer::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
     if (learner && packet.link == learner->link().id()) return learner->on(now, packet, out);
     // Others may hear before us that a reconfig makes us their leader.
-    if (learner && replica.members().joint().may_lead(learner->leader()))
+    if (learner && members.joint().may_lead(learner->leader()))
         return early_learners.refuse(packet.link, learner->leader(), out);
     early_learners.on(packet, out);
 }
@@ -340,20 +349,23 @@ void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
 /// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
 bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
     const auto& received = message.notification;
-    replica.members().note_file(message.from, received.config);
-    if (!received.zabd || !received.zabd->established) replica.members().note_own_file(message.from, received.config);
-    if (replica.members().fixed()) return false;
-    replica.members().note_own_line(received.config);
+    members.note_file(message.from, received.config);
+    if (!received.zabd || !received.zabd->established) members.note_own_file(message.from, received.config);
+    if (members.fixed()) return false;
+    members.note_own_line(received.config);
     if (voter.correction_due(now, received)) notify(message.from, out);
-    if (replica.history().last() != Zxid{} && replica.members().is_stale_sole_voter(received.config)) return true;
+    if (replica.history().last() != Zxid{} && members.is_stale_sole_voter(received.config)) return true;
     const bool is_candidate = received.leader == static_cast<std::int64_t>(message.from);
-    if (is_candidate && voter.looking() && replica.members().supersedes(received.config)) return true;
+    if (is_candidate && voter.looking() && members.supersedes(received.config)) return true;
     if (learner || (leader && leader->epoch().established())) return false;
     if (succession.may_have_replaced_members(received)) return false;
-    auto members = voter.newer_members(received);
-    if (!members) return false;
+    auto newer = voter.newer_members(received);
+    if (!newer) return false;
+    ZABD_ASSERT(newer->version() > members.committed().version());
     if (leader) end_role(server_name(message.from) + " has a newer membership", out);
-    voter.learn(now, std::move(*members), out);
+    voter.look_again(now);
+    members.learn(std::move(*newer));
+    hard_state.save_members(out);
     return true;
 }
 
@@ -389,8 +401,7 @@ void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
     unreachable.tick(now);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was designated as leader", out);
-    if (const auto& members = replica.members();
-        serving && members.file_is_due() &&
+    if (serving && members.file_is_due() &&
         leader->learners().why_cannot_reconfigure(now, members.committed().membership).empty())
         end_role("a quorum has the new server lines, which the next epoch brings into force", out);
     if (learner && serving) leave_if_removed(out);
@@ -405,7 +416,7 @@ void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
 
 /// The leader would drop us a moment later. Until then, our clients' writes would get no answer.
 void QuorumPeer::Impl::leave_if_removed(Outputs& out) {
-    if (replica.delivered() < replica.members().committed().version()) return;
+    if (replica.delivered() < members.committed().version()) return;
     if (std::exchange(listed, replica.is_member()) && !listed)
         end_role("this server was removed from the members", out);
 }
@@ -420,8 +431,8 @@ std::string QuorumPeer::Impl::why_not_serving() const {
                "add, or to the members' server lines. If it was removed, stop it.";
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     if (leader) why += voter.election().why_not_followed();
-    for (const auto& list : replica.members().lists().all())
-        if (!list.membership.has_quorums_of(replica.members().committed().membership))
+    for (const auto& list : members.lists().all())
+        if (!list.membership.has_quorums_of(members.committed().membership))
             why += " The server lines here differ from the stored ones, so a leader also needs a quorum of " +
                    voters_text(list.membership) +
                    ". Correct this file, or give its lines to such a quorum. If that quorum is gone for good, use "
@@ -453,7 +464,8 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     }
     if (!serving && (may_serve || (leader && leader->epoch().may_serve()))) begin_serving(out);
     if (!serving) return;
-    if ((leader || learner->promise().has_leaders_key()) && replica.assign_history_id(out)) voter.announce_identity();
+    if ((leader || learner->promise().has_leaders_key()) && hard_state.assign_history_id(replica.log_state(), out))
+        voter.announce_identity();
     if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
     confirmed_at = std::max(confirmed_at, standalone ? now
                                           : leader   ? leader->learners().confirmed_at()
@@ -467,9 +479,9 @@ void QuorumPeer::Impl::lead_alone_if_allowed(Outputs& out) {
         return;
     }
     if (!replica.hard_state().has_history && !is_founder(replica.hard_state())) succession.note_founding();
-    replica.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
-    replica.save_members(out);
-    leader.emplace(replica, round_trips, unreachable, true, now);
+    hard_state.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
+    hard_state.save_members(out);
+    leader.emplace(replica, hard_state, members, round_trips, unreachable, true, now);
     leader->begin(now, out);
 }
 
@@ -477,11 +489,13 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     ZABD_ASSERT(!leader);
     ZABD_ASSERT(!learner);
     ZABD_ASSERT(!consistency_check.distrusts());
+    // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
+    hard_state.note_epoch(voter.election().epoch_reported());
     failure_detector.begin(now, winner);
     if (voter.election().forms_new()) succession.note_founding();
     if (winner == replica.options().self) {
-        replica.note_epoch(succession.begin_leading(out));
-        leader.emplace(replica, round_trips, unreachable, false, now);
+        hard_state.note_epoch(succession.begin_leading(out));
+        leader.emplace(replica, hard_state, members, round_trips, unreachable, false, now);
         leader->begin(now, out);
         for (const auto& [link, waiting] : early_learners.take()) {
             leader->on(now, waiting.opened);
@@ -494,7 +508,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
             .forms_new = voter.election().forms_new(),
             .zabd_leader = failure_detector.is_zabd(winner),
             .newer_leader = voter.election().notification().epoch > replica.epoch_in_votes()};
-        learner.emplace(replica, lag, winner, conditions, now);
+        learner.emplace(replica, hard_state, members, lag, winner, conditions, now);
         learner->begin(out);
     }
 }
@@ -522,8 +536,8 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
     ZABD_ASSERT(standalone || changed.epoch >= replica.history().last().epoch());
     if (epoch_served != 0 && epoch_served < changed.epoch) changed.confirmed_before = confirmed_at;
     epoch_served = changed.epoch;
-    replica.confirm_history(out);
-    replica.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
+    hard_state.confirm_history(out);
+    save_keeper_support(out);
     voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));
 }
@@ -532,7 +546,7 @@ void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
     ZABD_ASSERT(leader || learner);
     if (leader) {
         leader->end(out);
-        replica.members().end_leadership();
+        members.end_leadership();
         if (!leader->epoch().established()) voter.note_failed_candidacy(now);
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
     } else {
@@ -587,14 +601,14 @@ const Lag& QuorumPeer::lag() const { return impl_->lag; }
 bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->link().sends_heartbeats(); }
 bool QuorumPeer::serving() const { return impl_->serving; }
 Instant QuorumPeer::confirmed_at() const { return impl_->confirmed_at; }
-const wire::RecordedEpochs& QuorumPeer::recorded() const { return impl_->replica.recorded(); }
+const wire::RecordedEpochs& QuorumPeer::recorded() const { return impl_->hard_state.recorded(); }
 
 std::optional<ServerId> QuorumPeer::leader() const {
     if (impl_->leader) return impl_->replica.options().self;
     return impl_->learner ? std::optional(impl_->learner->leader()) : std::nullopt;
 }
 
-const ConfigurationTracker& QuorumPeer::members() const { return impl_->replica.members(); }
+const ConfigurationTracker& QuorumPeer::members() const { return impl_->members; }
 const PeerReports& QuorumPeer::peer_reports() const { return impl_->consistency_check.peer_reports(); }
 const RoundTrips& QuorumPeer::round_trips() const { return impl_->round_trips; }
 std::string QuorumPeer::why_cannot_reconfigure(const Membership& next) const {

@@ -48,7 +48,7 @@ void Succession::start(Outputs& out) {
 void Succession::fence(const std::string& cause, Outputs& out) {
     if (fenced() || !replica_.hard_state().has_history) return;
     inspected_ = false;
-    replica_.fence(out);
+    hard_state_.fence(out);
     out.emplace_back(Alarm{cause + ", so " + why_aside()});
 }
 

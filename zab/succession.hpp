@@ -24,6 +24,7 @@
 #include "base/time.hpp"
 #include "zab/events.hpp"
 #include "zab/evidence.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/replica.hpp"
 
 #include <map>
@@ -38,7 +39,8 @@ public:
     static constexpr Millis kInquiry{3000};
 
     /// The arguments outlive this.
-    Succession(Replica& replica, Evidence& evidence) : replica_(replica), evidence_(evidence) {}
+    Succession(const Replica& replica, HardStateTracker& hard_state, Evidence& evidence)
+        : replica_(replica), hard_state_(hard_state), evidence_(evidence) {}
 
     /// The log is recovered.
     void start(Outputs& out);
@@ -80,7 +82,8 @@ private:
     [[nodiscard]] bool has_other_quorums(const wire::Notification& received) const;
     [[nodiscard]] bool is_at_members_address(const ElectionMessage& message) const;
 
-    Replica& replica_;
+    const Replica& replica_;
+    HardStateTracker& hard_state_;
     Evidence& evidence_;
     WallTime wall_{};
     bool inspected_ = false;  // a former member runs standalone, which its fence does not forbid

@@ -20,7 +20,7 @@ constexpr Millis kCorrectionInterval{100};  // between two answers to servers th
 
 }  // namespace
 
-Voter::Voter(Replica& replica, const Evidence& evidence, const RoundTrips& round_trips)
+Voter::Voter(const Replica& replica, const Evidence& evidence, const RoundTrips& round_trips)
     : replica_(replica),
       evidence_(evidence),
       round_trips_(round_trips),
@@ -49,8 +49,6 @@ std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
     phase_ = Phase::kInRole;
     backoff_.begin(now);
     yield_time_ = kYieldTime / 2;  // if this winner fails too, we stand before it
-    // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
-    replica_.note_epoch(election_.epoch_reported());
     return winner;
 }
 
@@ -178,12 +176,9 @@ std::optional<Configuration> Voter::newer_members(const wire::Notification& rece
     return std::move(*members);
 }
 
-void Voter::learn(Instant now, Configuration members, Outputs& out) {
-    ZABD_ASSERT(members.version() > replica_.members().committed().version());
+void Voter::look_again(Instant now) {
     leave_round();
     look_again_at_ = now;
-    replica_.members().learn(std::move(members));
-    replica_.save_members(out);
 }
 
 }  // namespace zabd::zab

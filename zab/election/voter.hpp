@@ -81,7 +81,7 @@ public:
     };
 
     /// The arguments outlive this.
-    Voter(Replica& replica, const Evidence& evidence, const RoundTrips& round_trips);
+    Voter(const Replica& replica, const Evidence& evidence, const RoundTrips& round_trips);
 
     /// Recovery is over, and there are other members.
     void start(Instant now) { look_again_at_ = now; }
@@ -113,8 +113,9 @@ public:
     [[nodiscard]] bool correction_due(Instant now, const wire::Notification& received);
     /// The sender's members, if they are newer than ours and of our ensemble.
     [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& received) const;
-    /// Adopts and saves a newer membership. Requires that we have no role.
-    void learn(Instant now, Configuration members, Outputs& out);
+    /// We adopt such members: leaves this round, and begins the next as soon as they are saved. Requires that we have no
+    /// role.
+    void look_again(Instant now);
 
     [[nodiscard]] const Election& election() const { return election_; }
     [[nodiscard]] bool looking() const { return phase_ == Phase::kLooking; }
@@ -131,7 +132,7 @@ private:
     void begin_round(Instant now, Outputs& out);
     void leave_round();
 
-    Replica& replica_;
+    const Replica& replica_;
     const Evidence& evidence_;
     const RoundTrips& round_trips_;
     std::size_t evidence_revision_ = 0;  // of this round

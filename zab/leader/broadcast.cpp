@@ -15,8 +15,8 @@ void Broadcast::begin(Instant now, Outputs& out) {
     ZABD_ASSERT(durable_.empty());
     ZABD_ASSERT(replica_.durable() == epoch_.history_initial());
     count_own_log(now);
-    replica_.members().commit_announced();
-    replica_.save_members(out);
+    members_.commit_announced();
+    hard_state_.save_members(out);
     replica_.commit(epoch_.history_initial(), out);
     update_members();
     replica_.deliver(out);
@@ -53,16 +53,16 @@ Zxid Broadcast::next_zxid() const {
 
 void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(epoch_.established());
-    ZABD_ASSERT(!replica_.members().proposed());
+    ZABD_ASSERT(!members_.proposed());
     ZABD_ASSERT(submit.zxid == next_zxid());
     ZABD_ASSERT(epoch_.standalone() || submit.zxid.epoch() == epoch_.number());
     // A standalone server has no election, so the first write after its start begins a timeline (base/timeline.hpp).
     if (epoch_.standalone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
-        replica_.begin_timeline(submit.zxid);
+        hard_state_.begin_timeline(submit.zxid, replica_.log_state());
     slow_commits_.proposed(now, submit.zxid);
     const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());
-    if (replica_.members().proposed()) update_members();
+    if (members_.proposed()) update_members();
     for (auto& [link, learner] : learners_) learner.send_records(now, out);
 }
 
@@ -86,11 +86,10 @@ void Broadcast::count_own_log(Instant now) {
 
 void Broadcast::commit(Instant now, Outputs& out) {
     ZABD_ASSERT(epoch_.established());
-    const auto& members = replica_.members();
-    const auto quorum_durable = members.joint().committed(durable_);
+    const auto quorum_durable = members_.joint().committed(durable_);
     ZABD_ASSERT(quorum_durable <= replica_.history().last());
     if (quorum_durable > replica_.committed()) {
-        const bool reconfigures = members.proposed() && members.proposed()->version() <= quorum_durable;
+        const bool reconfigures = members_.proposed() && members_.proposed()->version() <= quorum_durable;
         replica_.commit(quorum_durable, out);
         if (reconfigures) activate(out);
         if (auto line = slow_commits_.committed(now, quorum_durable)) out.emplace_back(Note{std::move(*line), true});
@@ -117,7 +116,7 @@ void Broadcast::activate(Outputs& out) {
     learners_.end_mixed_if_all_are_zabd(out);
     const auto self = replica_.options().self;
     // If all disks are full there is no successor, and an election decides.
-    epoch_.designate(replica_.members().committed().version(),
+    epoch_.designate(members_.committed().version(),
                      epoch_.removed() ? learners_.best_successor(0).value_or(self) : self);
 }
 

@@ -10,7 +10,9 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_handler.hpp"
 #include "zab/leader/learners.hpp"
@@ -60,8 +62,14 @@ private:
 class Broadcast {
 public:
     /// The arguments outlive this.
-    Broadcast(Replica& replica, LeaderEpoch& epoch, Learners& learners)
-        : replica_(replica), epoch_(epoch), learners_(learners), slow_commits_(replica.options().self) {}
+    Broadcast(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, LeaderEpoch& epoch,
+              Learners& learners)
+        : replica_(replica),
+          hard_state_(hard_state),
+          members_(members),
+          epoch_(epoch),
+          learners_(learners),
+          slow_commits_(replica.options().self) {}
 
     /// The epoch has just been established: commits its initial history, and adds the learners that have it.
     void begin(Instant now, Outputs& out);
@@ -83,6 +91,8 @@ private:
     void activate(Outputs& out);
 
     Replica& replica_;
+    HardStateTracker& hard_state_;
+    ConfigurationTracker& members_;
     LeaderEpoch& epoch_;
     Learners& learners_;
     std::map<ServerId, Zxid> durable_;  // how far the log of each up-to-date voter is durable

@@ -37,7 +37,7 @@ std::optional<Rejection> Discovery::begin(Outputs& out) {
     ZABD_ASSERT(infos_.empty());
     const auto& state = replica_.hard_state();
     accepted_max_ = std::max({state.accepted_epoch, state.current_epoch, epoch_.history_initial().epoch(),
-                              replica_.epoch_noted(), replica_.members().latest().version().epoch()});
+                              hard_state_.epoch_noted(), members_.latest().version().epoch()});
     infos_[replica_.options().self] = own_proof();
     return choose_epoch(out);
 }
@@ -55,7 +55,7 @@ std::set<ServerId> Discovery::those(const Voters& voters, bool with_history) {
 }
 
 bool Discovery::enough(const Voters& voters) const {
-    const auto membership = replica_.members().establishing();
+    const auto membership = members_.establishing();
     if (membership.has_quorum(those(voters, true))) return true;
     if (!std::ranges::equal(voters | std::views::keys, membership.voters())) return false;
     return replica_.holds_copy() ? std::ranges::all_of(voters | std::views::values, &Proof::copy)
@@ -88,10 +88,9 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
     const auto accepted = learner.accepted();
     ZABD_ASSERT(accepted < kEpochMax);
     learner.admit();
-    const auto& members = replica_.members();
     // With reconfiguration enabled, an invited learner is about to become a member.
     const bool member =
-        learner.establishes() || members.joint().observers().contains(learner.server()) || !members.fixed();
+        learner.establishes() || members_.joint().observers().contains(learner.server()) || !members_.fixed();
     if (member && (!learner.info().zabd || learner.info().mixed)) note_zookeeper(now, out);
     if (epoch_.phase() == LeaderPhase::kCollecting) {
         if (member) accepted_max_ = std::max(accepted_max_, accepted);
@@ -101,7 +100,7 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
     }
     // If the learner accepted a later epoch, from a leader that did not succeed, it will never follow us in ours. The
     // next epoch that we choose will be above both.
-    replica_.note_epoch(member ? accepted : 0);
+    hard_state_.note_epoch(member ? accepted : 0);
     if (member && accepted > epoch_.number())
         return against_leader(learner.name() + " has accepted epoch " + std::to_string(accepted) + ", and ours is " +
                               std::to_string(epoch_.number()));
@@ -123,11 +122,10 @@ std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const
             return against_leader(learner.name() + " has a history, and we have none");
         return against_learner("has the history of another ensemble");
     }
-    const auto& members = replica_.members();
     // An empty server may have learnt the members of the history that ours replaces.
     const bool of_replaced = info.no_history && replica_.hard_state().lineage.unused(replica_.history().last());
-    if (!members.fixed() && !of_replaced &&
-        std::cmp_greater(info.config_version, members.committed().version().value)) {
+    if (!members_.fixed() && !of_replaced &&
+        std::cmp_greater(info.config_version, members_.committed().version().value)) {
         if (!epoch_.established()) return against_leader(learner.name() + " has a newer membership");
         return against_learner("has a newer membership");
     }
@@ -164,10 +162,10 @@ std::optional<Rejection> Discovery::choose_epoch(Outputs& out) {
     wire::RecordedEpochs recorded;
     if (!replica_.disk().log_space_low()) recorded = {first_recorded_epoch(chosen), chosen};
     epoch_.choose(chosen, recorded);
-    replica_.begin_timeline(Zxid::of(chosen, 1));
+    hard_state_.begin_timeline(Zxid::of(chosen, 1), replica_.log_state());
     Acceptance acceptance;
     if (epoch_.history_initial() == Zxid{}) acceptance.founding_key = replica_.hard_state().secret;
-    replica_.accept_epoch(chosen, acceptance, out);
+    hard_state_.accept_epoch(chosen, acceptance, replica_.log_state(), out);
     return std::nullopt;
 }
 
@@ -178,13 +176,13 @@ Epoch Discovery::first_recorded_epoch(Epoch chosen) const {
     const auto consider = [&](const wire::RecordedEpochs& known) {
         if (known.first != 0 && known.last == replica_.hard_state().current_epoch) first = std::min(first, known.first);
     };
-    consider(replica_.recorded());
+    consider(hard_state_.recorded());
     for (const auto& [link, learner] : learners_) consider(learner.info().recorded);
     return first;
 }
 
 void Discovery::on_storage_progress(Instant now, Outputs& out) {
-    if (epoch_.phase() != LeaderPhase::kPromising || replica_.disk().saving()) return;
+    if (epoch_.phase() != LeaderPhase::kPromising || hard_state_.saving()) return;
     ZABD_ASSERT(promises_.empty());  // no learner has heard of the epoch
     epoch_.promise_saved(now);
     promises_[replica_.options().self] = own_proof();
@@ -218,8 +216,8 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
     const auto initial = epoch_.history_initial();
     // If a server votes only in the proposed membership, its records beyond our history are uncommitted. It saves that
     // membership as committed before it acknowledges anything under it alone, and then we would have refused it.
-    const bool elects = replica_.members().committed().membership.may_lead(learner.server()) ||
-                        std::ranges::any_of(replica_.members().lists().all(), [&](const auto& list) {
+    const bool elects = members_.committed().membership.may_lead(learner.server()) ||
+                        std::ranges::any_of(members_.lists().all(), [&](const auto& list) {
                             return list.membership.may_lead(learner.server());
                         });
     const bool has_data = has_history || learner.info().copied;
@@ -239,14 +237,15 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     ZABD_ASSERT(promises_.contains(replica_.options().self));
     if (!enough(promises_)) return;
     epoch_.begin_sync(now);
-    replica_.members().propose_file();
+    members_.propose_file();
     for (auto& [link, learner] : learners_) learner.update_members();
     announce_first_version(out);
     const auto initial = epoch_.history_initial();
     const bool continues = initial != Zxid{} && !replica_.hard_state().lineage.unused(initial);
-    if (continues && !replica_.holds_copy() && !replica_.members().joint().has_quorum(those(promises_, true)))
+    if (continues && !replica_.holds_copy() && !members_.joint().has_quorum(those(promises_, true)))
         out.emplace_back(Alarm{loss_note(those(promises_, false), initial)});
-    replica_.enter_epoch(epoch_.number(), {.last = initial, .recorded = epoch_.recorded()}, out);
+    hard_state_.enter_epoch(epoch_.number(), {.last = initial, .recorded = epoch_.recorded()}, replica_.log_state(),
+                            out);
     for (auto& [link, learner] : learners_)
         if (learner.phase() == LearnerHandler::Phase::kWaiting) learners_.begin_sync(now, learner, out);
 }
@@ -254,10 +253,9 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
 /// A membership from a file has version 0, and the servers' files may differ. The first leader gives its own a version,
 /// so that it prevails.
 void Discovery::announce_first_version(Outputs& out) {
-    auto& members = replica_.members();
-    if (members.fixed() || members.latest().version() != Zxid{}) return;
-    members.announce(members.first_version(start_of(epoch_.number())));
-    replica_.save_members(out);
+    if (members_.fixed() || members_.latest().version() != Zxid{}) return;
+    members_.announce(members_.first_version(start_of(epoch_.number())));
+    hard_state_.save_members(out);
 }
 
 }  // namespace zabd::zab

@@ -17,6 +17,8 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
+#include "zab/configuration_tracker.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_handler.hpp"
 #include "zab/leader/learners.hpp"
@@ -39,8 +41,9 @@ struct Rejection {
 class Discovery {
 public:
     /// The arguments outlive this.
-    Discovery(Replica& replica, LeaderEpoch& epoch, Learners& learners)
-        : replica_(replica), epoch_(epoch), learners_(learners) {}
+    Discovery(const Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, LeaderEpoch& epoch,
+              Learners& learners)
+        : replica_(replica), hard_state_(hard_state), members_(members), epoch_(epoch), learners_(learners) {}
 
     /// Counts our own accepted epoch. A rejection here is always of the leader.
     [[nodiscard]] std::optional<Rejection> begin(Outputs& out);
@@ -82,7 +85,9 @@ private:
     [[gnu::cold]] void begin_sync(Instant now, Outputs& out);
     void announce_first_version(Outputs& out);
 
-    Replica& replica_;
+    const Replica& replica_;
+    HardStateTracker& hard_state_;
+    ConfigurationTracker& members_;
     LeaderEpoch& epoch_;
     Learners& learners_;
     Epoch accepted_max_ = 0;    // highest epoch that a member has accepted

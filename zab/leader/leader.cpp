@@ -32,13 +32,14 @@ std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId 
 
 }  // namespace
 
-Leader::Leader(Replica& replica, const RoundTrips& round_trips, const UnreachableWinners& unreachable, bool standalone,
-               Instant now)
+Leader::Leader(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members,
+               const RoundTrips& round_trips, const UnreachableWinners& unreachable, bool standalone, Instant now)
     : replica_(replica),
-      epoch_(replica, standalone, now),
-      learners_(replica, epoch_, round_trips, unreachable, now),
-      discovery_(replica, epoch_, learners_),
-      broadcast_(replica, epoch_, learners_),
+      hard_state_(hard_state),
+      epoch_(replica, hard_state, standalone, now),
+      learners_(replica, hard_state, epoch_, round_trips, unreachable, now),
+      discovery_(replica, hard_state, members, epoch_, learners_),
+      broadcast_(replica, hard_state, members, epoch_, learners_),
       confirmations_(replica, learners_),
       transfer_(replica, epoch_, learners_) {}
 
@@ -276,7 +277,7 @@ void Leader::on_storage_progress(Instant now, Outputs& out) {
     if (failure_) return;
     discovery_.on_storage_progress(now, out);
     establish(now, out);
-    if (!epoch_.established() || replica_.disk().saving_members()) return;
+    if (!epoch_.established() || hard_state_.saving_members()) return;
     broadcast_.count_own_log(now);
     commit(now, out);
 }
@@ -293,7 +294,7 @@ void Leader::commit(Instant now, Outputs& out) {
 
 void Leader::on(const RotateKey& rotate, Outputs& out) {
     if (!learners_.why_cannot_rotate_key().empty()) return;
-    replica_.rotate_key(wire::renewed(replica_.hard_state().secret, rotate.random), out);
+    hard_state_.rotate_key(wire::renewed(replica_.hard_state().secret, rotate.random), out);
     for (const auto& [link, learner] : learners_)
         if (learner.up_to_date()) learner.send_key(out);
 }

@@ -17,7 +17,9 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/lag.hpp"
 #include "zab/leader/broadcast.hpp"
 #include "zab/leader/confirmations.hpp"
@@ -40,8 +42,8 @@ class Leader {
 public:
     /// `standalone`: there are no other members. We lead from the start, in the epoch of our history. The other
     /// arguments outlive this.
-    Leader(Replica& replica, const RoundTrips& round_trips, const UnreachableWinners& unreachable, bool standalone,
-           Instant now);
+    Leader(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, const RoundTrips& round_trips,
+           const UnreachableWinners& unreachable, bool standalone, Instant now);
     Leader(const Leader&) = delete;  // the parts refer to each other
 
     void begin(Instant now, Outputs& out);
@@ -103,7 +105,8 @@ private:
     void drop(Instant now, const LearnerHandler& learner, const std::string& why, Outputs& out);
     void fail(std::string why);
 
-    Replica& replica_;
+    const Replica& replica_;
+    HardStateTracker& hard_state_;
     LeaderEpoch epoch_;
     Learners learners_;
     Discovery discovery_;

@@ -7,8 +7,9 @@
 
 namespace zabd::zab {
 
-LeaderEpoch::LeaderEpoch(const Replica& replica, bool standalone, Instant now)
+LeaderEpoch::LeaderEpoch(const Replica& replica, const HardStateTracker& hard_state, bool standalone, Instant now)
     : replica_(replica),
+      hard_state_(hard_state),
       standalone_(standalone),
       phase_(standalone ? Phase::kServing : Phase::kCollecting),
       history_initial_(replica.history().last()),
@@ -30,7 +31,7 @@ void LeaderEpoch::choose(Epoch number, const wire::RecordedEpochs& recorded) {
 void LeaderEpoch::promise_saved(Instant now) {
     ZABD_ASSERT(phase_ == Phase::kPromising);
     ZABD_ASSERT(replica_.hard_state().accepted_epoch == number_);
-    ZABD_ASSERT(!replica_.disk().saving());
+    ZABD_ASSERT(!hard_state_.saving());
     phase_ = Phase::kPromised;
     progress_at_ = now;
 }
@@ -50,7 +51,7 @@ void LeaderEpoch::count_newleader_ack(ServerId voter) {
 }
 
 bool LeaderEpoch::entered_durably() const {
-    return phase_ == Phase::kSyncing && !replica_.disk().saving() && replica_.durable() >= history_initial_;
+    return phase_ == Phase::kSyncing && !hard_state_.saving() && replica_.durable() >= history_initial_;
 }
 
 /// Other ACKs do not count, because we forget them if their links close.

@@ -15,6 +15,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/replica.hpp"
 
 #include <cstdint>
@@ -34,8 +35,8 @@ public:
         kServing,
     };
 
-    /// `standalone`: there are no other members. `replica` outlives this.
-    LeaderEpoch(const Replica& replica, bool standalone, Instant now);
+    /// `standalone`: there are no other members. The other arguments outlive this.
+    LeaderEpoch(const Replica& replica, const HardStateTracker& hard_state, bool standalone, Instant now);
 
     /// A quorum has said which epochs it accepted, and `number` is above them.
     void choose(Epoch number, const wire::RecordedEpochs& recorded);
@@ -64,6 +65,8 @@ public:
     [[nodiscard]] Epoch number() const { return number_; }
     /// The recorded epochs, which end with this one or are empty.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
+    /// Ours, which end with that of this epoch once it is chosen.
+    [[nodiscard]] const Timelines& timelines() const { return hard_state_.leaders_timelines(); }
     /// The last zxid of the history that we began with.
     [[nodiscard]] Zxid history_initial() const { return history_initial_; }
     /// The last proposal. Before the first one it is the start of the epoch, once a quorum has promised to follow in
@@ -86,6 +89,7 @@ private:
     [[nodiscard]] bool entered_durably() const;
 
     const Replica& replica_;
+    const HardStateTracker& hard_state_;
     bool standalone_;
     Phase phase_;
     Zxid history_initial_;

@@ -80,7 +80,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     if (info_.zabd && !exposed_) ours.secret = state.secret;
     ours.lineage = state.lineage;
     ours.former_timeout = state.former_timeout;
-    if (info_.zabd) ours.timelines = replica_.leaders_timelines();
+    if (info_.zabd) ours.timelines = epoch_.timelines();
     ours.mixed = state.mixed();
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
     ours.recorded = info_.zabd ? epoch_.recorded() : wire::RecordedEpochs{};

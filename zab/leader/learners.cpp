@@ -136,7 +136,7 @@ std::vector<ServerId> Learners::absent() const {
 
 void Learners::set_mixed(bool mixed, Outputs& out) {
     if (mixed == replica_.hard_state().mixed()) return;
-    replica_.set_mixed(mixed, out);
+    hard_state_.set_mixed(mixed, replica_.log_state(), out);
     for (auto& [link, learner] : by_link_)
         if (learner.info().zabd && learner.phase() >= LearnerPhase::kCatchingUp) learner.ping(out);
 }

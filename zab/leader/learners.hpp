@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "zab/events.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_handler.hpp"
 #include "zab/learner_status.hpp"
@@ -33,9 +34,14 @@ namespace zabd::zab {
 class Learners {
 public:
     /// The arguments outlive this.
-    Learners(Replica& replica, const LeaderEpoch& epoch, const RoundTrips& round_trips,
+    Learners(Replica& replica, HardStateTracker& hard_state, const LeaderEpoch& epoch, const RoundTrips& round_trips,
              const UnreachableWinners& unreachable, Instant now)
-        : replica_(replica), epoch_(epoch), round_trips_(round_trips), unreachable_(unreachable), ping_at_(now) {}
+        : replica_(replica),
+          hard_state_(hard_state),
+          epoch_(epoch),
+          round_trips_(round_trips),
+          unreachable_(unreachable),
+          ping_at_(now) {}
 
     void add(Instant now, const LinkOpened& opened);
     /// Returns the learner that had this link, if there was one.
@@ -102,6 +108,7 @@ private:
     [[nodiscard]] ServerId self() const { return replica_.options().self; }
 
     Replica& replica_;
+    HardStateTracker& hard_state_;
     const LeaderEpoch& epoch_;
     const RoundTrips& round_trips_;
     const UnreachableWinners& unreachable_;

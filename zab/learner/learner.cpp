@@ -11,12 +11,14 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
-Learner::Learner(Replica& replica, const Lag& own_lag, ServerId leader, Promise::Conditions conditions, Instant now)
+Learner::Learner(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, const Lag& own_lag,
+                 ServerId leader, Promise::Conditions conditions, Instant now)
     : replica_(replica),
+      hard_state_(hard_state),
       own_lag_(own_lag),
       link_(replica, own_lag, leader, now),
-      promise_(replica, link_, conditions),
-      receiver_(replica, link_, promise_) {}
+      promise_(replica, hard_state, link_, conditions),
+      receiver_(replica, hard_state, members, link_, promise_) {}
 
 void Learner::end(Outputs& out) const {
     if (receiver_.phase() == ReplicationReceiver::Phase::kReceiving) out.emplace_back(DropSnapshot{});
@@ -76,7 +78,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         case PacketType::kNewLeader: return receiver_.handle_newleader(packet, out);
         case PacketType::kUpToDate: return receiver_.handle_up_to_date(out);
         case PacketType::kPing:
-            if (promise_.zabd_leader()) replica_.set_mixed(!packet.data.view().empty(), out);
+            if (promise_.zabd_leader()) hard_state_.set_mixed(!packet.data.view().empty(), replica_.log_state(), out);
             if (receiver_.up_to_date()) out.emplace_back(AnswerPing{link_.id(), packet.zxid});
             return;
         case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return receiver_.follow_alive(out);
@@ -110,7 +112,7 @@ void Learner::on_storage_progress(Instant now, Outputs& out) {
     ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven ||
                 receiver_.phase() == ReplicationReceiver::Phase::kWaiting);
     if (promise_.phase() != Promise::Phase::kSaving) return receiver_.on_storage_progress(now, out);
-    if (replica_.disk().saving()) return;
+    if (hard_state_.saving()) return;
     link_.reset_timeout(now);
     promise_.send_ack_epoch(out);
 }

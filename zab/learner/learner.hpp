@@ -15,7 +15,9 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/lag.hpp"
 #include "zab/learner/leader_link.hpp"
 #include "zab/learner/promise.hpp"
@@ -30,7 +32,8 @@ namespace zabd::zab {
 class Learner {
 public:
     /// The references outlive this.
-    Learner(Replica& replica, const Lag& own_lag, ServerId leader, Promise::Conditions conditions, Instant now);
+    Learner(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, const Lag& own_lag,
+            ServerId leader, Promise::Conditions conditions, Instant now);
     Learner(const Learner&) = delete;  // the parts refer to each other
 
     void begin(Outputs& out) const { out.emplace_back(DialLeader{leader()}); }
@@ -79,7 +82,8 @@ private:
     void check_link();
     void check_lag(Millis limit);
 
-    Replica& replica_;
+    const Replica& replica_;
+    HardStateTracker& hard_state_;
     const Lag& own_lag_;  // behind the ensemble
     LeaderLink link_;
     Promise promise_;

@@ -33,7 +33,7 @@ void Promise::send_info(bool observes, bool distant, Outputs& out) {
         .reconfigures = !replica_.members().fixed(),
         .multi_address = replica_.options().multi_address,
         .priority = replica_.options().priority,
-        .recorded = replica_.recorded(),
+        .recorded = hard_state_.recorded(),
         .history = identity.unused ? HistoryId::kNone : identity.history,
         .checks_lines = replica_.options().reconfigurable(),
         .leader = link_.leader(),
@@ -50,7 +50,7 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     const auto info = wire::decode_leader_info(packet.data.view());
     if (up_to_date && secret_ && info && info->secret && info->secret != secret_) {  // a rotated key
         secret_ = info->secret;
-        return replica_.rotate_key(*secret_, out);
+        return hard_state_.rotate_key(*secret_, out);
     }
     if (phase_ != Phase::kInfoSent || !info || packet.zxid.counter() != 0) return link_.reject("LEADERINFO");
     epoch_ = packet.zxid.epoch();
@@ -70,12 +70,12 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     if (!info->timelines.empty() && info->timelines.back().alone && members.votes(replica_.options().self) &&
         members.voters().size() > 2)
         return link_.fail_by_leader("runs as the only voter");
-    replica_.follow_timelines(info->timelines);
+    hard_state_.follow_timelines(info->timelines);
     secret_ = info->secret;
     lineage_ = info->lineage;
     former_timeout_ = info->former_timeout;
     recorded_ = info->recorded;
-    replica_.set_mixed(!zabd_ || info->mixed, out);
+    hard_state_.set_mixed(!zabd_ || info->mixed, replica_.log_state(), out);
     const auto& state = replica_.hard_state();
     Acceptance acceptance;
     // Adopt the id before the first record. If we crashed with a sibling's records under our own id, we could never
@@ -86,14 +86,14 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     if (!counts_ && !acceptance.history) return send_ack_epoch(out);
     phase_ = Phase::kSaving;
     if (forms_new_ && (info->forms_new || !zabd_)) acceptance.founding_key = secret_.value_or(state.secret);
-    replica_.accept_epoch(epoch_, acceptance, out);
+    hard_state_.accept_epoch(epoch_, acceptance, replica_.log_state(), out);
 }
 
 void Promise::send_ack_epoch(Outputs& out) {
     const auto& state = replica_.hard_state();
     const auto last = replica_.history().last();
     ZABD_ASSERT(phase_ == Phase::kSaving || (phase_ == Phase::kInfoSent && !counts_));
-    ZABD_ASSERT(!counts_ || !replica_.disk().saving());
+    ZABD_ASSERT(!counts_ || !hard_state_.saving());
     ZABD_ASSERT(state.accepted_epoch == epoch_);
     ZABD_ASSERT(last.epoch() <= epoch_);
     phase_ = Phase::kGiven;
@@ -118,7 +118,8 @@ Zxid Promise::zxid_to_report() const {
 
 void Promise::enter_epoch(Zxid last, bool from_exact_snapshot, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kGiven);
-    replica_.enter_epoch(epoch_, {last, recorded_, secret_, lineage_, former_timeout_, from_exact_snapshot}, out);
+    hard_state_.enter_epoch(epoch_, {last, recorded_, secret_, lineage_, former_timeout_, from_exact_snapshot},
+                            replica_.log_state(), out);
 }
 
 }  // namespace zabd::zab

@@ -17,6 +17,7 @@
 #include "base/ids.hpp"
 #include "base/lineage.hpp"
 #include "wire/quorum.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/learner/leader_link.hpp"
 #include "zab/replica.hpp"
 
@@ -40,9 +41,10 @@ public:
         kGiven,     // ACKEPOCH sent
     };
 
-    /// `replica` and `link` outlive this.
-    Promise(Replica& replica, LeaderLink& link, Conditions conditions)
+    /// The references outlive this.
+    Promise(const Replica& replica, HardStateTracker& hard_state, LeaderLink& link, Conditions conditions)
         : replica_(replica),
+          hard_state_(hard_state),
           link_(link),
           no_history_(conditions.no_history),
           forms_new_(conditions.forms_new),
@@ -71,7 +73,8 @@ public:
 private:
     [[nodiscard]] Zxid zxid_to_report() const;
 
-    Replica& replica_;
+    const Replica& replica_;
+    HardStateTracker& hard_state_;
     LeaderLink& link_;
     bool no_history_;
     bool forms_new_;

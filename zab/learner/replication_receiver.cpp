@@ -26,9 +26,7 @@ bool is_error(const wire::QuorumPacket& proposal) {
 
 }  // namespace
 
-bool ReplicationReceiver::is_observer() const {
-    return replica_.members().joint().observers().contains(replica_.options().self);
-}
+bool ReplicationReceiver::is_observer() const { return members_.joint().observers().contains(replica_.options().self); }
 
 // --- DIFF, TRUNC and SNAP --------------------------------------------------------------------------------------------
 
@@ -55,7 +53,8 @@ void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
     replica_.truncate(up_to, out);
     // Our checkpoint may be a fuzzy snapshot. The truncated records were not committed, so it does not contain them,
     // and is consistent without them.
-    if (replica_.snapshot_incomplete()) replica_.complete_fuzzy_snapshot(out);
+    if (hard_state_.snapshot_incomplete(replica_.log_state()))
+        hard_state_.complete_fuzzy_snapshot(replica_.log_state(), out);
 }
 
 void ReplicationReceiver::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
@@ -86,7 +85,7 @@ void ReplicationReceiver::on(const SnapshotProgress& progress, Outputs& out) {
     phase_ = Phase::kSyncing;
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
     // committed or not, and is consistent only with the records that follow up to NEWLEADER.
-    if (snapshot_->fuzzy) replica_.expect_fuzzy_snapshot(out);
+    if (snapshot_->fuzzy) hard_state_.expect_fuzzy_snapshot(out);
     replica_.install(snapshot_->zxid, out);
 }
 
@@ -139,14 +138,14 @@ void ReplicationReceiver::handle_commit(Zxid zxid, Outputs& out) {
 /// Our log is a prefix of the leader's. Only COMMITANDACTIVATE commits a reconfig, because it names the next leader.
 void ReplicationReceiver::follow_alive(Outputs& out) {
     const auto committed = std::min(link_.last_alive().committed, replica_.history().last());
-    if (up_to_date() && committed > commit_seen_ && !replica_.members().proposed()) handle_commit(committed, out);
+    if (up_to_date() && committed > commit_seen_ && !members_.proposed()) handle_commit(committed, out);
 }
 
 void ReplicationReceiver::commit(Outputs& out) {
     ZABD_ASSERT(up_to_date());
     replica_.commit(commit_seen_, out);
     if (designated_) return link_.fail_by_leader("transfers leadership to " + server_name(*designated_));
-    if (!promise_.zabd_leader() && !replica_.members().proposed() && observes_ != is_observer())
+    if (!promise_.zabd_leader() && !members_.proposed() && observes_ != is_observer())
         link_.fail("our role has changed");
 }
 
@@ -164,33 +163,32 @@ void ReplicationReceiver::handle_activation(const wire::QuorumPacket& packet, Ou
 // --- the end of the synchronisation ----------------------------------------------------------------------------------
 
 void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
-    if (replica_.members().fixed()) return;
+    if (members_.fixed()) return;
     if (promise_.phase() != Promise::Phase::kGiven) return link_.reject("MEMBERS");
     auto members = Configuration::parse(MemberLists::without_former(packet.data.view()));
     if (!members) return link_.fail_by_leader("has members that we cannot use: " + members.error().where);
-    if (replica_.members().supersedes(members->text))
+    if (members_.supersedes(members->text))
         return link_.fail_by_leader("uses an older membership: it needs reconfigEnabled=true");
-    if (replica_.members().is_stale_sole_voter(members->text))
-        return link_.fail_by_leader("considers itself the only voter");
+    if (members_.is_stale_sole_voter(members->text)) return link_.fail_by_leader("considers itself the only voter");
     if (packet.type == PacketType::kMembers) {
-        replica_.members().learn(std::move(*members));
+        members_.learn(std::move(*members));
     } else if (members->version() <=
                std::max(start_of(promise_.epoch()), replica_.history().last())) {  // else a PROPOSAL follows
-        replica_.members().announce(std::move(*members));
+        members_.announce(std::move(*members));
     }
-    replica_.save_members(out);
+    hard_state_.save_members(out);
 }
 
 void ReplicationReceiver::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ != Phase::kSyncing || packet.zxid != start_of(promise_.epoch())) return link_.reject("NEWLEADER");
-    replica_.members().follow_lists(packet.data.view());
+    members_.follow_lists(packet.data.view());
     handle_members(packet, out);
     if (link_.failure()) return;
     phase_ = Phase::kFlushing;
     flush_up_to_ = replica_.history().last();
     ZABD_ASSERT(commit_seen_ <= flush_up_to_);
     // We now have everything that a fuzzy snapshot needs, also if the leader fails now.
-    if (snapshot_ && snapshot_->fuzzy) replica_.complete_fuzzy_snapshot(out);
+    if (snapshot_ && snapshot_->fuzzy) hard_state_.complete_fuzzy_snapshot(replica_.log_state(), out);
     acked_ = std::max(acked_, commit_seen_);
     save_epoch_when_durable(out);
 }
@@ -204,8 +202,8 @@ void ReplicationReceiver::handle_up_to_date(Outputs& out) {
     ZABD_ASSERT(replica_.hard_state().current_epoch == promise_.epoch());
     phase_ = Phase::kUpToDate;
     link_.send(PacketType::kAck, start_of(promise_.epoch()), {}, out);
-    replica_.members().commit_announced();
-    replica_.save_members(out);
+    members_.commit_announced();
+    hard_state_.save_members(out);
     commit(out);
     serve_from_ = replica_.committed();
     send_acks(out);
@@ -217,7 +215,7 @@ void ReplicationReceiver::handle_up_to_date(Outputs& out) {
 void ReplicationReceiver::on_storage_progress(Instant now, Outputs& out) {
     if (phase_ == Phase::kFlushing) {
         save_epoch_when_durable(out);
-    } else if (phase_ == Phase::kSavingEpoch && !replica_.disk().saving()) {
+    } else if (phase_ == Phase::kSavingEpoch && !hard_state_.saving()) {
         ZABD_ASSERT(replica_.durable() >= flush_up_to_);
         ZABD_ASSERT(replica_.hard_state().current_epoch == promise_.epoch());
         link_.reset_timeout(now);
@@ -241,7 +239,7 @@ void ReplicationReceiver::save_epoch_when_durable(Outputs& out) {
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.
 void ReplicationReceiver::send_acks(Outputs& out) {
     ZABD_ASSERT(phase_ >= Phase::kAcked);
-    if (observes_ || replica_.disk().saving_members()) return;
+    if (observes_ || hard_state_.saving_members()) return;
     if (promise_.zabd_leader()) {
         if (replica_.durable() > acked_) link_.send(PacketType::kAck, replica_.durable(), {}, out);
         acked_ = std::max(acked_, replica_.durable());

@@ -17,7 +17,9 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/learner/leader_link.hpp"
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
@@ -47,8 +49,14 @@ public:
     };
 
     /// The arguments outlive this.
-    ReplicationReceiver(Replica& replica, LeaderLink& link, Promise& promise)
-        : replica_(replica), link_(link), promise_(promise), observes_(is_observer()) {}
+    ReplicationReceiver(Replica& replica, HardStateTracker& hard_state, ConfigurationTracker& members, LeaderLink& link,
+                        Promise& promise)
+        : replica_(replica),
+          hard_state_(hard_state),
+          members_(members),
+          link_(link),
+          promise_(promise),
+          observes_(is_observer()) {}
 
     /// DIFF, TRUNC or SNAP.
     void handle_sync_start(const wire::QuorumPacket& packet, Outputs& out);
@@ -90,6 +98,8 @@ private:
     [[nodiscard]] bool is_observer() const;
 
     Replica& replica_;
+    HardStateTracker& hard_state_;
+    ConfigurationTracker& members_;
     LeaderLink& link_;
     Promise& promise_;
     Phase phase_ = Phase::kWaiting;

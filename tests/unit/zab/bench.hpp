@@ -3,6 +3,7 @@
 
 #include "wire/jute.hpp"
 #include "zab/evidence.hpp"
+#include "zab/hard_state_tracker.hpp"
 #include "zab/leader/broadcast.hpp"
 #include "zab/leader/discovery.hpp"
 #include "zab/leader/leader_epoch.hpp"
@@ -28,8 +29,13 @@ struct Bench {
     static HardState usual_state() { return {.accepted_epoch = 1, .current_epoch = 1, .has_history = true}; }
 
     explicit Bench(HardState found = usual_state())
-        : replica({.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
-                  {.applied = kHistoryEnd, .log_begin = kHistoryEnd, .hard_state = std::move(found)}) {}
+        : Bench({.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
+                {.applied = kHistoryEnd, .log_begin = kHistoryEnd, .hard_state = std::move(found)}) {}
+    /// Another server instead.
+    Bench(const Options& options, const Recovered& found)
+        : members(options, found.hard_state.members),
+          hard_state(options, found.hard_state, members),
+          replica(options, found, hard_state, members) {}
 
     /// The types of the packets that were sent since the last call.
     Types sent() {
@@ -45,7 +51,7 @@ struct Bench {
         return found;
     }
     void finish_saves() {
-        while (replica.disk().saving()) replica.on(HardStateSaved{}, out);
+        while (hard_state.saving()) replica.on(HardStateSaved{}, out);
     }
     /// The process runs all that time.
     void wait(Millis time) {
@@ -54,6 +60,8 @@ struct Bench {
 
     Instant now{};
     Outputs out;
+    ConfigurationTracker members;
+    HardStateTracker hard_state;
     Replica replica;
     Lag lag;
     RoundTrips round_trips{replica.options().self};
@@ -109,10 +117,10 @@ struct LeaderBench : Bench {
         broadcast.commit(now, out);
     }
 
-    LeaderEpoch epoch{replica, false, now};
-    Learners learners{replica, epoch, round_trips, unreachable, now};
-    Discovery discovery{replica, epoch, learners};
-    Broadcast broadcast{replica, epoch, learners};
+    LeaderEpoch epoch{replica, hard_state, false, now};
+    Learners learners{replica, hard_state, epoch, round_trips, unreachable, now};
+    Discovery discovery{replica, hard_state, members, epoch, learners};
+    Broadcast broadcast{replica, hard_state, members, epoch, learners};
 };
 
 /// That server as a follower of server 2, which is zabd. It has sent FOLLOWERINFO.
@@ -134,7 +142,7 @@ struct LearnerBench : Bench {
     }
 
     LeaderLink link{replica, lag, ServerId{2}, now};
-    Promise promise{replica, link, {.zabd_leader = true}};
+    Promise promise{replica, hard_state, link, {.zabd_leader = true}};
 };
 
 }  // namespace zabd::zab

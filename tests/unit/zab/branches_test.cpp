@@ -100,7 +100,7 @@ TEST_CASE("timelines pass the wire, but no more than a slot holds", "[zab][branc
 
 TEST_CASE("a record waits for its timeline, and for no other", "[zab][branches]") {
     Bench bench;
-    bench.replica.follow_timelines({kSecondEpoch});
+    bench.hard_state.follow_timelines({kSecondEpoch});
     REQUIRE(bench.replica.append({Zxid::of(1, 6), Bytes::copy_of("txn")}, bench.out));
     CHECK(bench.count<SaveHardState>() == 0);
     for (const Counter counter : {1U, 2U})

@@ -1,22 +1,25 @@
 #include "zab/disk_state.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
 
 namespace zabd::zab {
 namespace {
 
-TEST_CASE("members are on disk when their save is, whatever was asked for later", "[zab][disk]") {
-    DiskState disk;
-    disk.begin_save({});
-    disk.begin_save({});
-    disk.mark_members();
-    disk.begin_save({});
-    disk.finish_save(Instant(Millis(10)));
-    CHECK(disk.saving_members());
-    disk.finish_save(Instant(Millis(20)));
-    CHECK_FALSE(disk.saving_members());
-    CHECK(disk.saving());
-    CHECK(disk.stalled(Instant(Millis(25)), false) == Millis(5));
+TEST_CASE("the hard state stalls from its first pending save on, or from the last that has finished", "[zab][disk]") {
+    Bench bench;
+    bench.wait(Millis(1000));
+    bench.hard_state.accept_epoch(2, {}, bench.replica.log_state(), bench.out);
+    bench.wait(Millis(100));
+    bench.hard_state.accept_epoch(3, {}, bench.replica.log_state(), bench.out);
+    bench.wait(Millis(100));
+    CHECK(bench.replica.stalled() == Millis(200));
+    bench.replica.on(HardStateSaved{}, bench.out);
+    bench.wait(Millis(50));
+    CHECK(bench.replica.stalled() == Millis(50));
+    bench.replica.on(HardStateSaved{}, bench.out);
+    bench.wait(Millis(50));
+    CHECK(bench.replica.stalled() == Millis(0));
 }
 
 TEST_CASE("a working log hides no stall of the hard state or the checkpoint", "[zab][disk]") {
@@ -24,12 +27,12 @@ TEST_CASE("a working log hides no stall of the hard state or the checkpoint", "[
     DiskState disk;
     disk.on({}, CheckpointStep{1});
     disk.note_log_progress(later);
-    CHECK(disk.stalled(later, true) == Millis(8000) - DiskState::kCheckpointStepMax);
+    CHECK(disk.stalled(later, {.log = true}) == Millis(8000) - DiskState::kCheckpointStepMax);
     disk.on(later, CheckpointStep{2});
-    CHECK(disk.stalled(later, true) == Millis(0));
-    disk.begin_save(later);
+    CHECK(disk.stalled(later, {.log = true}) == Millis(0));
+    disk.note_saves_idle(later);
     disk.note_log_progress(later + Millis(900));
-    CHECK(disk.stalled(later + Millis(900), true) == Millis(900));
+    CHECK(disk.stalled(later + Millis(900), {.log = true, .hard_state = true}) == Millis(900));
 }
 
 TEST_CASE("the log is being rewritten until the last rewrite is done", "[zab][disk]") {

@@ -13,7 +13,8 @@ TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum b
     FailureDetector failure_detector(bench.replica, voter, bench.unreachable);
     voter.end_role(bench.now, {.designated = ServerId{1}});
     failure_detector.begin(bench.now, voter.elect(bench.now, bench.out).value());
-    const Leader leader(bench.replica, bench.round_trips, bench.unreachable, false, bench.now);
+    const Leader leader(bench.replica, bench.hard_state, bench.members, bench.round_trips, bench.unreachable, false,
+                        bench.now);
 
     bench.wait(WinnerSupport::kPollInterval);
     CHECK_FALSE(failure_detector.check(bench.now, leader, bench.out));
@@ -35,7 +36,8 @@ TEST_CASE("a ZooKeeper server that looks for a leader is left in silence until i
     FailureDetector failure_detector(bench.replica, voter, bench.unreachable);
     voter.end_role(bench.now, {.designated = ServerId{1}});
     failure_detector.begin(bench.now, voter.elect(bench.now, bench.out).value());
-    const Leader leader(bench.replica, bench.round_trips, bench.unreachable, false, bench.now);
+    const Leader leader(bench.replica, bench.hard_state, bench.members, bench.round_trips, bench.unreachable, false,
+                        bench.now);
     const auto told = [&] {
         bench.wait(Millis(1000));
         bench.out.clear();

@@ -68,8 +68,8 @@ TEST_CASE("what is stored of a member's operations gives way only to that member
 TEST_CASE("only the operations of the other members are saved, and only once", "[zab]") {
     const KeeperSupport known{{ServerId{1}, true}, {ServerId{2}, false}, {ServerId{4}, true}};
     Bench bench;
-    bench.replica.save_keeper_support(known, bench.out);
-    bench.replica.save_keeper_support(known, bench.out);
+    bench.hard_state.save_keeper_support(known, bench.out);
+    bench.hard_state.save_keeper_support(known, bench.out);
     CHECK(bench.replica.hard_state().keeper_support == KeeperSupport{{ServerId{2}, false}});
     CHECK(bench.count<SaveHardState>() == 1);
 }

@@ -1,6 +1,7 @@
 #include "zab/succession.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
 #include "zab/epoch_floor.hpp"
 
 #include <string>
@@ -12,7 +13,7 @@ constexpr WallTime kToday{1'800'000'000'000};
 constexpr Zxid kLastWrite = Zxid::of(5, 9);
 
 /// Server 1 of two voters. Server 4 observes.
-Replica production_member(const Lineage& lineage = {HistoryId{7}}) {
+Bench production_member(const Lineage& lineage = {HistoryId{7}}) {
     const auto lines = Configuration::parse("server.1=a:1:2\nserver.2=b:1:2\nserver.4=d:1:2:observer\n").value();
     return {{.membership = lines.membership, .config_text = lines.text},
             {.applied = kLastWrite,
@@ -47,7 +48,7 @@ TEST_CASE("only a successor at a member's address fences", "[zab][succession]") 
         sent.zabd->branch = {.timelines = {{.id = TimelineId{3}, .first = first}}, .last = first};
         SECTION("after a promotion") { fences = true; }
         SECTION("but only ever ran alone") { sent.zabd->branch.timelines.back().alone = true; }
-        SECTION("but has our lines") { sent.config = production_member().options().config_text; }
+        SECTION("but has our lines") { sent.config = production_member().replica.options().config_text; }
     }
     SECTION("it has never served") { sent.zabd->established = false; }
     SECTION("it was founded empty") { sent.zabd->restored = false; }
@@ -55,21 +56,19 @@ TEST_CASE("only a successor at a member's address fences", "[zab][succession]") 
     SECTION("it is earlier") { sent.epoch = 4; }
     SECTION("it has our history") { sent.zabd->history = HistoryId{7}; }
     SECTION("its certificate is no member's") { message.unauthenticated = true; }
-    auto replica = production_member();
-    Evidence evidence(replica);
-    Succession succession(replica, evidence);
+    auto bench = production_member();
+    Succession succession(bench.replica, bench.hard_state, bench.evidence);
     Outputs out;
     succession.start(out);
     succession.on(message, out);
     CHECK(succession.stands_aside() == fences);
-    CHECK(replica.hard_state().fenced == fences);
+    CHECK(bench.replica.hard_state().fenced == fences);
 }
 
 TEST_CASE("the clock advances only an unused restored history, and by a day at most", "[zab][succession]") {
     const bool unused = GENERATE(false, true);
-    auto replica = production_member({.id = HistoryId{7}, .first = unused ? kLastWrite : Zxid::of(4, 1)});
-    Evidence evidence(replica);
-    Succession succession(replica, evidence);
+    auto bench = production_member({.id = HistoryId{7}, .first = unused ? kLastWrite : Zxid::of(4, 1)});
+    Succession succession(bench.replica, bench.hard_state, bench.evidence);
     Outputs out;
     succession.set_wall_clock(kToday);
     CHECK(succession.begin_leading(out) == (unused ? 86'405U : 0U));

@@ -11,7 +11,7 @@ namespace {
 TEST_CASE("a server votes only when its disk has finished, and abstains if that takes long", "[zab][election]") {
     Bench bench;
     Voter voter(bench.replica, bench.evidence, bench.round_trips);
-    bench.replica.accept_epoch(1, {}, bench.out);
+    bench.hard_state.accept_epoch(1, {}, bench.replica.log_state(), bench.out);
     voter.start(bench.now);
     CHECK_FALSE(voter.elect(bench.now, bench.out));
     CHECK_FALSE(voter.abstain_if_late(bench.now, bench.out));
@@ -30,7 +30,7 @@ TEST_CASE("a server votes only when its disk has finished, and abstains if that 
 TEST_CASE("a server that waits for its disk blames it only after a second", "[zab][election]") {
     Bench bench;
     Voter voter(bench.replica, bench.evidence, bench.round_trips);
-    bench.replica.accept_epoch(1, {}, bench.out);
+    bench.hard_state.accept_epoch(1, {}, bench.replica.log_state(), bench.out);
     voter.start(bench.now);
     bench.wait(Millis(1000));
     CHECK(voter.why_no_leader(bench.now) == "no leader yet: this server is writing to its disk, and then votes.");

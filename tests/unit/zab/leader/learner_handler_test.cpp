@@ -39,7 +39,8 @@ TEST_CASE("Z-82: a learner soon leaves a leader that falls silent after any of i
     CAPTURE(received);
 
     Bench bench;
-    Learner learner(bench.replica, bench.lag, ServerId{2}, {.zabd_leader = true}, bench.now);
+    Learner learner(bench.replica, bench.hard_state, bench.members, bench.lag, ServerId{2}, {.zabd_leader = true},
+                    bench.now);
     learner.on(bench.now, LinkOpened{LinkId{7}, true}, false, bench.out);
     for (const auto& output : std::span(leader.out).first(received))
         learner.on(bench.now, Packet{LinkId{7}, std::get<SendPacket>(output).packet}, bench.out);

@@ -33,7 +33,7 @@ TEST_CASE("the successor is near a quorum, unless priorities or ZooKeeper say ot
     LeaderBench bench;
     bench.join({.server = 2, .zabd = true});
     bench.join({.server = 3, .zabd = true, .priority = priority});
-    bench.replica.set_mixed(mixed, bench.out);
+    bench.hard_state.set_mixed(mixed, bench.replica.log_state(), bench.out);
     bench.round_trips.on_report(bench.now, ServerId{2}, wire::ReportTiming{.round_trips = {{1, 2}}});
     bench.round_trips.on_report(bench.now, ServerId{3}, wire::ReportTiming{.round_trips = {{1, 70}}});
     CHECK(bench.learners.best_successor(0) == (priority != 0 || mixed ? ServerId{3} : ServerId{2}));

@@ -44,7 +44,7 @@ TEST_CASE("migrated data count for a ZooKeeper leader, and get no TRUNC", "[zab]
     auto state = Bench::usual_state();
     state.provisional = true;
     LearnerBench bench(state);
-    Promise promise(bench.replica, bench.link, {.newer_leader = newer_leader});
+    Promise promise(bench.replica, bench.hard_state, bench.link, {.newer_leader = newer_leader});
     promise.send_info(false, false, bench.out);
     promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(epoch), encoded_info(wire::LeaderInfo{})},
                                false, bench.out);

@@ -10,7 +10,7 @@ TEST_CASE("NEWLEADER is ACKed after history and epoch are durable, and UPTODATE 
     using enum wire::PacketType;
     constexpr auto kLacking = Zxid::of(1, 6);
     LearnerBench bench;
-    ReplicationReceiver receiver(bench.replica, bench.link, bench.promise);
+    ReplicationReceiver receiver(bench.replica, bench.hard_state, bench.members, bench.link, bench.promise);
     bench.promise_epoch(2);
     receiver.handle_sync_start({kDiff, kLacking}, bench.out);
     receiver.handle_proposal({kProposal, kLacking, Bytes::copy_of("txn")}, bench.out);
@@ -34,7 +34,7 @@ TEST_CASE("NEWLEADER is ACKed after history and epoch are durable, and UPTODATE 
 
 TEST_CASE("no history is taken before the promise is given", "[zab][learner]") {
     LearnerBench bench;
-    ReplicationReceiver receiver(bench.replica, bench.link, bench.promise);
+    ReplicationReceiver receiver(bench.replica, bench.hard_state, bench.members, bench.link, bench.promise);
     bench.hear_of_epoch(2);
     receiver.handle_sync_start({wire::PacketType::kSnap, Zxid::of(1, 9)}, bench.out);
     CHECK(bench.count<ReceiveSnapshot>() == 0);
