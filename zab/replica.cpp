@@ -120,7 +120,8 @@ void Replica::deliver_up_to(Zxid bound, Outputs& out) {
             continue;
         }
         begin_log_work();
-        reading_ = next_tag();
+        tag_last_ += 2;
+        reading_ = tag_last_;
         out.emplace_back(ReadLog{reading_, delivered_, options_.catch_up_bytes});
     }
 }

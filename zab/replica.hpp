@@ -30,6 +30,10 @@
 
 namespace zabd::zab {
 
+/// The tag of a ReadLog for the learner on this link, which has one such read at a time. It is odd, and Replica's own
+/// tags are even.
+[[nodiscard]] constexpr std::uint64_t read_tag_of(LinkId link) { return 2 * std::to_underlying(link) + 1; }
+
 class Replica {
 public:
     /// Keeps `hard_state` and `members` in step with the log. They outlive this.
@@ -104,9 +108,6 @@ public:
     void on(const LogBegins& begins) { history_.begin_at(begins.after); }
     /// False: the records were not read for a pending delivery.
     bool on(const LogRead& read, Outputs& out);
-
-    /// A new tag for ReadLog; never 0.
-    [[nodiscard]] std::uint64_t next_tag() { return ++tag_last_; }
 
 private:
     /// The core is stepped at least every 100 ms, so a longer gap is a pause.

@@ -54,7 +54,7 @@ bool LearnerFeed::send_records(Outputs& out) {
     while (!waits && has_credit() && cursor_ < up_to) {
         const auto* record = replica_.history().next(cursor_);
         if (record == nullptr) {
-            reading_ = replica_.next_tag();
+            reading_ = read_tag_of(link_);
             out.emplace_back(ReadLog{reading_, cursor_, replica_.options().catch_up_bytes});
             return false;
         }

@@ -33,7 +33,7 @@ namespace zabd::zab {
 class LearnerFeed {
 public:
     /// `replica` and `epoch` outlive this.
-    LearnerFeed(Replica& replica, const LeaderEpoch& epoch, LinkId link)
+    LearnerFeed(const Replica& replica, const LeaderEpoch& epoch, LinkId link)
         : replica_(replica), epoch_(epoch), link_(link) {}
 
     /// Records the capabilities from the learner's FOLLOWERINFO or OBSERVERINFO.
@@ -93,7 +93,7 @@ private:
     void send_inform(Zxid zxid, Bytes txn, Outputs& out) const;
     void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
 
-    Replica& replica_;
+    const Replica& replica_;
     const LeaderEpoch& epoch_;
     LinkId link_;
     Stage stage_ = Stage::kIdle;

@@ -31,7 +31,7 @@ std::string sync_note(const SyncPlan& plan, const std::string& name, Zxid last, 
 
 }  // namespace
 
-LearnerHandler::LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened)
+LearnerHandler::LearnerHandler(const Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened)
     : replica_(replica),
       epoch_(epoch),
       link_(opened.link),

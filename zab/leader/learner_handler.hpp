@@ -46,7 +46,7 @@ public:
     };
 
     /// `replica` and `epoch` outlive this.
-    LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened);
+    LearnerHandler(const Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened);
 
     // From one phase to the next. `confirmed_at`: when a quorum last confirmed us.
     /// `info` names a server other than ourselves.

@@ -34,8 +34,8 @@ namespace zabd::zab {
 class Learners {
 public:
     /// The arguments outlive this.
-    Learners(Replica& replica, HardStateTracker& hard_state, const LeaderEpoch& epoch, const RoundTrips& round_trips,
-             const UnreachableWinners& unreachable, Instant now)
+    Learners(const Replica& replica, HardStateTracker& hard_state, const LeaderEpoch& epoch,
+             const RoundTrips& round_trips, const UnreachableWinners& unreachable, Instant now)
         : replica_(replica),
           hard_state_(hard_state),
           epoch_(epoch),
@@ -107,7 +107,7 @@ private:
     [[nodiscard]] const Membership& membership() const { return replica_.members().joint(); }
     [[nodiscard]] ServerId self() const { return replica_.options().self; }
 
-    Replica& replica_;
+    const Replica& replica_;
     HardStateTracker& hard_state_;
     const LeaderEpoch& epoch_;
     const RoundTrips& round_trips_;
