@@ -128,6 +128,7 @@ bool ConfigurationTracker::file_is_seconded() const {
 }
 
 void ConfigurationTracker::propose_file() {
+    ZABD_ASSERT(!overruled_);  // the last leadership has ended
     overruled_ = !file_is_seconded();
     if (overruled_) {
         joint_ = lists_.all().back().membership;
@@ -149,7 +150,9 @@ void ConfigurationTracker::follow_lists(std::string_view text) {
 }
 
 Configuration ConfigurationTracker::first_version(Zxid version) const {
-    ZABD_ASSERT(!fixed_ && latest().version() == Zxid{});
+    ZABD_ASSERT(!fixed_);
+    ZABD_ASSERT(latest().version() == Zxid{});
+    ZABD_ASSERT(version != Zxid{});
     auto lines = latest().lines;
     lines.version = version;
     if (own_line_) lines.servers.at(self_).take_addresses_of(*own_line_);
@@ -210,6 +213,7 @@ void ConfigurationTracker::learn(Configuration members) {
 
 void ConfigurationTracker::propose(std::optional<Configuration> members, bool logged) {
     ZABD_ASSERT(!fixed_);
+    ZABD_ASSERT(!members || members->version() > committed_.version());
     proposed_ = std::move(members);
     logged_ = logged;
     joint_ = proposed_ ? Membership::joint(committed_.membership, proposed_->membership) : committed_.membership;

@@ -1,5 +1,6 @@
 #include "zab/evidence.hpp"
 
+#include "base/assert.hpp"
 #include "base/text.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
@@ -63,6 +64,7 @@ std::string Evidence::earlier_data() const {
 }
 
 std::string Evidence::why_not_alone() const {
+    ZABD_ASSERT(replica_.options().standalone());
     if (awaits_archive()) return "this server reads its archive.";
     if (const auto why = ends_.why_behind(replica_.identity().branch); !why.empty())
         return "this server " + why +

@@ -42,6 +42,7 @@ void FailureDetector::begin(Instant now, ServerId winner) {
 }
 
 std::optional<std::string> FailureDetector::check(Instant now, const Leader& leader, Outputs& out) {
+    ZABD_ASSERT(leader.epoch().standalone() || voter_.election().winner() == replica_.options().self);
     notify_absent_members(now, leader.learners(), out);
     if (check_silence(now, replica_.options().self, leader.learners().partitioned(), out) != Verdict::kStay)
         return leader.learners().why_partitioned(now);

@@ -30,6 +30,7 @@ void Heartbeats::send(wire::Alive alive, std::optional<ServerId> copy_to, std::v
 }
 
 void Heartbeats::receive(wire::Alive alive) {
+    ZABD_ASSERT(!direct_);  // next() has taken the last one, whose report would be lost
     peer_token_ = alive.token;
     if (alive.number <= number_taken_) return;
     number_taken_ = alive.number;

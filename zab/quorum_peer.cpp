@@ -70,7 +70,10 @@ struct QuorumPeer::Impl {
     void on(const ArchiveRead& read, Outputs&) { evidence.on(read); }
     void on(const Start& start, Outputs& out);
     void on(const Tick& tick, Outputs& out);
-    void on(const Submit& submit, Outputs& out) { leader->on(now, submit, out); }
+    void on(const Submit& submit, Outputs& out) {
+        ZABD_ASSERT(leader);
+        leader->on(now, submit, out);
+    }
     void on(const Confirm& confirm, Outputs& out);
     void on(const StepDown& step_down, Outputs& out);
     void on(const RotateKey& rotate, Outputs& out);
@@ -112,7 +115,10 @@ struct QuorumPeer::Impl {
         if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
     void on(const HeartbeatReceived& received, Outputs& out);
-    void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
+    void on(const ReportTouches& report, Outputs& out) {
+        ZABD_ASSERT(learner);
+        learner->on(now, report, out);
+    }
     void on(const Revoke& revoke, Outputs&) {
         if (leader) leader->on(revoke);
     }
@@ -474,6 +480,7 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
 }
 
 void QuorumPeer::Impl::lead_alone_if_allowed(Outputs& out) {
+    ZABD_ASSERT(!leader);
     if (const auto why = evidence.why_not_alone(); !why.empty()) {
         if (!evidence.awaits_archive() && !std::exchange(refusal_logged, true)) out.emplace_back(Alarm{why});
         return;

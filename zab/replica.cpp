@@ -41,6 +41,7 @@ Epoch Replica::epoch_in_votes() const {
 }
 
 void Replica::recover(const Logged& logged) {
+    ZABD_ASSERT(durable_ == history_.last());  // nothing is appended before the log is recovered
     if (const auto valid = members_.log(logged.zxid, logged.txn.view()); !valid)
         fatal("cannot read the members in transaction " + hex(logged.zxid) + ": " + valid.error().where);
     history_.append({logged.zxid, logged.txn});

@@ -1,5 +1,6 @@
 #include "zab/round_trips.hpp"
 
+#include "base/assert.hpp"
 #include "zab/heartbeats.hpp"
 
 #include <algorithm>
@@ -92,6 +93,7 @@ std::optional<ServerId> RoundTrips::nearer_than(ServerId voter, const Membership
         bound = *time;
         nearest = other;
     }
+    ZABD_ASSERT(nearest != voter);
     return nearest;
 }
 

@@ -1,5 +1,6 @@
 #include "zab/succession.hpp"
 
+#include "base/assert.hpp"
 #include "base/text.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/branches.hpp"
@@ -49,6 +50,7 @@ void Succession::fence(const std::string& cause, Outputs& out) {
     if (fenced() || !replica_.hard_state().has_history) return;
     inspected_ = false;
     hard_state_.fence(out);
+    ZABD_ASSERT(fenced());
     out.emplace_back(Alarm{cause + ", so " + why_aside()});
 }
 
@@ -177,6 +179,7 @@ bool Succession::has_left_its_quorum() const {
 }
 
 Epoch Succession::begin_leading(Outputs& out) {
+    ZABD_ASSERT(!stands_aside());
     const auto last = replica_.history().last();
     const auto before_now = std::max<Epoch>(epoch_floor(wall_), 1) - 1;
     const auto& state = replica_.hard_state();
@@ -201,6 +204,7 @@ Epoch Succession::begin_leading(Outputs& out) {
 }
 
 std::string Succession::why_aside() const {
+    ZABD_ASSERT(stands_aside());
     if (fenced())
         return "this server is fenced: another history counts instead of its own. It keeps its data. To join the "
                "members that serve, stop this server and move zabd/ out of its dataDir and dataLogDir. If none do, "

@@ -1,5 +1,6 @@
 #include "zab/election/bootstrap.hpp"
 
+#include "base/assert.hpp"
 #include "zab/branches.hpp"
 
 #include <algorithm>
@@ -53,6 +54,7 @@ void Bootstrap::begin(Instant now) {
 }
 
 void Bootstrap::on(Instant now, const ElectionMessage& message) {
+    ZABD_ASSERT(membership_.votes(message.from));
     messages_.insert_or_assign(message.from, message);
     heard_at_[message.from] = now;
 }
@@ -83,6 +85,7 @@ Millis Bootstrap::silent_for(Instant now, ServerId voter) const {
 }
 
 Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unreachable, Verdict best) {
+    ZABD_ASSERT(best != Verdict::kWait);
     bool all_are_empty = may_be_new(), all_have_copies = true, all_are_present = true;
     for (const auto voter : membership_.voters()) {
         if (voter == self_) continue;

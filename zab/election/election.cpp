@@ -54,6 +54,8 @@ Election::Election(ServerId self, Membership membership, std::string config_text
 // --- a round ---------------------------------------------------------------------------------------------------------
 
 void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
+    ZABD_ASSERT(!own.zxid || !own.copy);
+    ZABD_ASSERT(!own.zxid || !own.awaits_archive);
     participation_ = Participation::kActive;
     state_ = PeerState::kLooking;
     ranking_.begin(now);

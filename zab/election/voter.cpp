@@ -115,6 +115,7 @@ void Voter::end_role(Instant now, const NextLeader& next_leader) {
 }
 
 void Voter::note_failed_candidacy(Instant now) {
+    ZABD_ASSERT(has_role());
     yields_until_ = now + kFailureMemory;
     yield_time_ = kYieldTime;
 }
@@ -152,6 +153,7 @@ std::string Voter::why_no_leader(Instant now) const {
 bool Voter::update_members() {
     const auto& members = replica_.members().committed();
     if (replica_.members().fixed() || members_version_ == members.version()) return false;
+    ZABD_ASSERT(!looking());  // a round has one membership
     ZABD_ASSERT(members_version_ < members.version());
     members_version_ = members.version();
     election_.set_members(members);

@@ -44,6 +44,16 @@ void VoterAvailability::note_abstains(ServerId voter) {
     abstaining_.insert(voter);
 }
 
+void VoterAvailability::note_yields(ServerId voter) {
+    ZABD_ASSERT(membership_.votes(voter));
+    yielding_.insert(voter);
+}
+
+void VoterAvailability::note_data_notice(ServerId voter) {
+    ZABD_ASSERT(membership_.votes(voter));
+    apart_.insert(voter);
+}
+
 void VoterAvailability::note_misconfigured(ServerId voter) {
     ZABD_ASSERT(membership_.votes(voter));
     misconfigured_.insert(voter);

@@ -28,10 +28,10 @@ public:
 
     void note_activity(ServerId server);
     void note_abstains(ServerId voter);
-    void note_yields(ServerId voter) { yielding_.insert(voter); }
+    void note_yields(ServerId voter);
     void note_misconfigured(ServerId voter);
     /// The notice does not tell whether the voter stands aside, or has other lines.
-    void note_data_notice(ServerId voter) { apart_.insert(voter); }
+    void note_data_notice(ServerId voter);
     /// True: the server was unreachable until now.
     bool link_up(ServerId server) { return unreachable_.erase(server) != 0; }
     void link_down(ServerId server) { unreachable_.insert(server); }

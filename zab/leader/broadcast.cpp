@@ -112,6 +112,7 @@ void Broadcast::update_members() {
 
 /// A quorum of the new members has our whole history, so one of them can lead if we may not.
 void Broadcast::activate(Outputs& out) {
+    ZABD_ASSERT(!members_.proposed());
     update_members();
     learners_.end_mixed_if_all_are_zabd(out);
     const auto self = replica_.options().self;

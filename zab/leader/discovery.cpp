@@ -116,6 +116,7 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
 }
 
 std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const {
+    ZABD_ASSERT(learner.phase() == LearnerHandler::Phase::kUnlisted);
     const auto& info = learner.info();
     if (foreign({.ensemble = info.ensemble, .history = info.history}, replica_.identity())) {
         if (!epoch_.established() && epoch_.history_initial() == Zxid{})

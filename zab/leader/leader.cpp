@@ -52,6 +52,7 @@ void Leader::begin(Instant now, Outputs& out) {
 }
 
 void Leader::fail(std::string why) {
+    ZABD_ASSERT(!why.empty());
     if (!failure_) failure_ = std::move(why);
     confirmations_.stop();
 }
@@ -74,6 +75,7 @@ void Leader::on(Instant now, const LinkClosed& closed, Outputs& out) {
 }
 
 void Leader::drop(Instant now, const LearnerHandler& learner, const std::string& why, Outputs& out) {
+    ZABD_ASSERT(learners_.find(learner.link()) == &learner);
     const auto link = learner.link();  // `learner` ceases to exist below
     out.emplace_back(CloseLink{link, learner.name() + " " + why});
     on(now, LinkClosed{link}, out);
@@ -165,6 +167,7 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
         return drop(now, learner, why, out);
     if (const auto* older = learners_.find(*server_id(info->server)))
         drop(now, *older, "has connected again: closing its older link", out);
+    ZABD_ASSERT(learners_.find(*server_id(info->server)) == nullptr);  // a server has one link at most
     learner.introduce(*info, accepted, packet.type == PacketType::kObserverInfo);
     if (auto rejection = discovery_.examine(learner)) return handle_rejection(now, std::move(rejection), learner, out);
     if (is_welcome(learner.server())) return handle_rejection(now, discovery_.admit(now, learner, out), learner, out);
@@ -172,6 +175,7 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
 }
 
 void Leader::on(Instant now, const Invite& invite, Outputs& out) {
+    ZABD_ASSERT(epoch_.established());
     invited_.insert(invite.servers.begin(), invite.servers.end());
     review_learners(now, out);
 }
@@ -219,6 +223,7 @@ void Leader::on(Instant now, const LogRead& read, Outputs& out) {
 void Leader::handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out) {
     if (learner.phase() != LearnerHandler::Phase::kNewLeader || zxid != start_of(epoch_.number()))
         return;  // the ACK of UPTODATE, for example
+    ZABD_ASSERT(epoch_.phase() >= LeaderEpoch::Phase::kSyncing);
     learner.acknowledge_newleader();
     epoch_.note_progress(now);
     if (learner.establishes()) epoch_.count_newleader_ack(learner.server());
@@ -238,6 +243,7 @@ void Leader::establish(Instant now, Outputs& out) {
     if (epoch_.establish()) {
         learners_.count_confirmations(now);
         broadcast_.begin(now, out);
+        ZABD_ASSERT(replica_.committed() == epoch_.history_initial());
         commit(now, out);
     }
     send_early_up_to_dates(now, out);
@@ -293,6 +299,7 @@ void Leader::commit(Instant now, Outputs& out) {
 }
 
 void Leader::on(const RotateKey& rotate, Outputs& out) {
+    ZABD_ASSERT(epoch_.established());
     if (!learners_.why_cannot_rotate_key().empty()) return;
     hard_state_.rotate_key(wire::renewed(replica_.hard_state().secret, rotate.random), out);
     for (const auto& [link, learner] : learners_)
@@ -302,6 +309,7 @@ void Leader::on(const RotateKey& rotate, Outputs& out) {
 // --- the end of our leadership ---------------------------------------------------------------------------------------
 
 void Leader::on(Instant now, const StepDown&) {
+    ZABD_ASSERT(epoch_.established());
     if (transfer_.stepping_down() || !can_step_down()) return;
     transfer_.step_down(now);
     if (auto why = transfer_.finish()) fail(std::move(*why));

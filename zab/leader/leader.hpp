@@ -60,9 +60,10 @@ public:
     void on(Instant now, const LogRead& read, Outputs& out);
     void on(Instant now, const Submit& submit, Outputs& out);
     void on(const Confirm& confirm, Outputs& out) { confirmations_.request(confirm.asker, out); }
+    void on(const Revoke& revoke);
+    /// These three require an established epoch.
     void on(Instant now, const StepDown& step_down);
     void on(Instant now, const Invite& invite, Outputs& out);
-    void on(const Revoke& revoke);
     void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.
     void on_storage_progress(Instant now, Outputs& out);

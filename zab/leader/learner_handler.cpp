@@ -59,6 +59,7 @@ void LearnerHandler::admit() {
 }
 
 void LearnerHandler::set_dismissed(Instant now, bool dismissed, Outputs& out) {
+    ZABD_ASSERT(phase_ >= Phase::kInfo);
     if (dismissed == dismissed_at_.has_value()) return;
     dismissed_at_ = dismissed ? std::optional(now) : std::nullopt;
     send_records(now, out);

@@ -15,6 +15,7 @@ using LearnerPhase = LearnerHandler::Phase;
 // --- links -----------------------------------------------------------------------------------------------------------
 
 void Learners::add(Instant now, const LinkOpened& opened) {
+    ZABD_ASSERT(!opened.dialled);
     by_link_.emplace(opened.link, LearnerHandler(replica_, epoch_, now, opened));
 }
 

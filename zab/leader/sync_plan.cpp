@@ -7,6 +7,7 @@
 namespace zabd::zab {
 
 SyncPlan plan_sync(const History& ours, Zxid committed, const LearnerHistory& learner) {
+    ZABD_ASSERT(committed <= ours.last());
     using enum SyncPlan::Kind;
     if (learner.last == kZxidUnknown) return {};
     const auto common = ours.greatest_up_to(std::min(learner.last, committed));

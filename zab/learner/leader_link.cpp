@@ -31,6 +31,7 @@ void LeaderLink::note_activity(Instant now) {
 }
 
 void LeaderLink::on_alive(Instant now, std::string_view data, Outputs& out) {
+    ZABD_ASSERT(heartbeats_.has_value());  // the link is open
     if (auto alive = wire::decode_alive(data)) heartbeats_->receive(std::move(*alive));
     process_heartbeats(now, out);
 }

@@ -28,6 +28,7 @@ void Learner::end(Outputs& out) const {
 // --- the link --------------------------------------------------------------------------------------------------------
 
 void Learner::on(Instant now, const LinkOpened& opened, bool distant, Outputs& out) {
+    ZABD_ASSERT(opened.dialled);
     if (!dialling()) {
         out.emplace_back(CloseLink{opened.link, "this server follows " + server_name(leader()) + " and does not lead"});
         return;
@@ -120,6 +121,7 @@ void Learner::on_storage_progress(Instant now, Outputs& out) {
 // --- timeouts --------------------------------------------------------------------------------------------------------
 
 void Learner::tick(Instant now, bool serving, Outputs& out) {
+    ZABD_ASSERT(!serving || receiver_.up_to_date());
     using enum ReplicationReceiver::Phase;
     const auto& options = replica_.options();
     const auto phase = receiver_.phase();
