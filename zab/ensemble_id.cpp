@@ -74,7 +74,7 @@ void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& l
 HistoryIdentity identity_of(const HardState& state, Zxid last) {
     if (!has_known_history(state, last)) return {};
     return {.ensemble = ensemble_id(state, last),
-            .history = state.lineage.id,
+            .history_id = state.lineage.id,
             .key = number_in_key(state),
             .unused = state.lineage.unused(last),
             .restored = state.lineage.restored()};
@@ -84,16 +84,16 @@ HistoryMatch match_history(const HistoryIdentity& own, std::int64_t epoch, const
     const auto other = received.zabd.value_or(wire::NotificationExtension{});
     if (const auto relation = compare(own.branch, other.branch); relation != Relation::kUnknown)
         return relation == Relation::kForked ? HistoryMatch::kForeign : HistoryMatch::kSame;
-    if (foreign(own, {.ensemble = other.ensemble, .history = other.history}))
+    if (foreign(own, {.ensemble = other.ensemble, .history_id = other.history}))
         return own.unused && own.ensemble == other.ensemble ? HistoryMatch::kSibling : HistoryMatch::kForeign;
-    if (own.history != HistoryId::kNone && own.history == other.history) return HistoryMatch::kSame;
+    if (own.history_id != HistoryId::kNone && own.history_id == other.history) return HistoryMatch::kSame;
     const bool one_has_number = (own.ensemble == 0) != (other.ensemble == 0);
     return one_has_number && foreign_without_number(own, epoch, received) ? HistoryMatch::kForeign
                                                                           : HistoryMatch::kSame;
 }
 
 bool foreign(const HistoryIdentity& one, const HistoryIdentity& other) {
-    return known_to_differ(one.ensemble, other.ensemble) || known_to_differ(one.history, other.history);
+    return known_to_differ(one.ensemble, other.ensemble) || known_to_differ(one.history_id, other.history_id);
 }
 
 bool is_founder(const HardState& state) {

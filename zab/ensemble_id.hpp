@@ -42,11 +42,11 @@ void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& l
 
 /// What a server knows of its own history.
 struct HistoryIdentity {
-    std::uint64_t ensemble = 0;            // ensemble_id()
-    HistoryId history = HistoryId::kNone;  // as stored
-    std::uint64_t key = 0;                 // the number in the key; 0 without a history
-    bool unused = false;                   // restored, and nothing was logged since
-    Branch branch{};                       // empty without a history that counts
+    std::uint64_t ensemble = 0;               // ensemble_id()
+    HistoryId history_id = HistoryId::kNone;  // as stored
+    std::uint64_t key = 0;                    // the number in the key; 0 without a history
+    bool unused = false;                      // restored, and nothing was logged since
+    Branch branch{};                          // empty without a history that counts
     bool restored = false;
 };
 [[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);

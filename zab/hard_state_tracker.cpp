@@ -79,9 +79,9 @@ void HardStateTracker::accept_epoch(Epoch epoch, const Acceptance& acceptance, c
     if (state.provenance == Provenance::kCopy && epoch > state.accepted_epoch)
         state.provenance = Provenance::kCopyPromised;
     state.accepted_epoch = epoch;
-    if (acceptance.history) {
+    if (acceptance.history_id) {
         ZABD_ASSERT(state.lineage.unused(log.last));
-        state.lineage.id = *acceptance.history;
+        state.lineage.id = *acceptance.history_id;
     }
     if (acceptance.founding_key) {
         state.secret = *acceptance.founding_key;

@@ -36,7 +36,7 @@ struct Acceptance {
     /// The ensemble is new, and has this key. From now on our empty log counts as a history, even if the leader fails.
     std::optional<ClusterSecret> founding_key{};
     /// We have logged nothing since a restore, and take the leader's id.
-    std::optional<HistoryId> history{};
+    std::optional<HistoryId> history_id{};
 };
 
 /// The history with which an epoch begins.

@@ -134,7 +134,7 @@ bool Succession::has_other_history(const wire::Notification& received) const {
     const auto last = replica_.history().last();
     return received.zabd && last != Zxid{} &&
            foreign(identity_of(state, last),
-                   {.ensemble = received.zabd->ensemble, .history = received.zabd->history}) &&
+                   {.ensemble = received.zabd->ensemble, .history_id = received.zabd->history}) &&
            match_history(replica_.identity(), state.current_epoch, received) == HistoryMatch::kForeign;
 }
 

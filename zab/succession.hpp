@@ -1,5 +1,6 @@
 // How one history takes the place of another. A successor is restored, recovered, founded beside earlier data, or
-// continued from file copies or without its former quorum.
+// continued from file copies or without its former quorum. A drill is a restore that only tests a backup, and is no
+// successor (base/lineage.hpp).
 //
 // 1. Inquiry. A member that starts with an unused restored state listens before it takes part in an election, because a
 //    leader notifies its absent members every second. While another history serves and contacts it, it stands aside.

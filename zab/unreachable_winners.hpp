@@ -3,7 +3,7 @@
 // Why       Only a leader needs that port, so such a member looks healthy as a follower. It must not be given the
 //           leadership, and the operator should know.
 // Rules     A server is forgotten when we reach it, after kMemory, and when its election link changes: then it was down
-//           or cut off altogether, or the operator has restarted it.
+//           or partitioned, or the operator has restarted it.
 #pragma once
 
 #include "base/ids.hpp"

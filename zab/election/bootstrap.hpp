@@ -7,7 +7,7 @@
 //           2. all have copies: the newest leads, as a successor (succession.hpp);
 //           3. others have a history, and none knows that it lost its own: it supports one of them. The leader decides
 //              whether they are enough (leader/discovery.hpp).
-//           A silent voter is waited for, however long it is away.
+//           A silent voter is waited for, however long it is down.
 // Effects   none. Time is an argument.
 //
 // The evidence is the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a

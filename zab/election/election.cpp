@@ -461,7 +461,7 @@ Notification Election::notification() const {
                                                 .established = established_,
                                                 .disk_full = !preference.has_disk_space,
                                                 .priority = preference.priority,
-                                                .history = identity.history,
+                                                .history = identity.history_id,
                                                 .branch = identity.branch,
                                                 .restored = identity.restored,
                                                 .earlier_data = !established_ && !begun_.earlier_data.empty(),

@@ -96,7 +96,7 @@ void PeerTimelines::report(Instant now, ServerId server, std::vector<Output>& ou
 std::string PeerTimelines::why_foreign(ServerId server) const {
     const auto received = heard_.messages().at(server).notification.zabd.value_or(wire::NotificationExtension{});
     const bool forked = compare(identity_.branch, received.branch) == Relation::kForked &&
-                        !zab::foreign(identity_, {.ensemble = received.ensemble, .history = received.history});
+                        !zab::foreign(identity_, {.ensemble = received.ensemble, .history_id = received.history});
     if (!forked) {
         return server_name(server) +
                " has the history of another ensemble (cluster ID mismatch), so it cannot join this server. Decide "

@@ -9,7 +9,7 @@
 namespace zabd::zab {
 namespace {
 
-/// Old servers send no configuration.
+/// A notification need not have server lines.
 bool same_members(std::string_view one, std::string_view other) {
     if (one.empty() || other.empty()) return true;
     const auto ours = wire::readable_server_lines(one);

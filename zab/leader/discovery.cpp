@@ -42,15 +42,15 @@ std::optional<Rejection> Discovery::begin(Outputs& out) {
     return choose_epoch(out);
 }
 
-Discovery::Proof Discovery::proof_of(const LearnerHandler& learner, bool history) {
+Discovery::Proof Discovery::proof_of(const LearnerHandler& learner, bool has_history) {
     const auto& info = learner.info();
-    return {.history = history, .copy = info.copied, .promised = info.copied_promise ? 0 : learner.accepted()};
+    return {.has_history = has_history, .copy = info.copied, .promised = info.copied_promise ? 0 : learner.accepted()};
 }
 
 std::set<ServerId> Discovery::those(const Voters& voters, bool with_history) {
     std::set<ServerId> servers;
     for (const auto& [server, proof] : voters)
-        if (proof.history == with_history) servers.insert(server);
+        if (proof.has_history == with_history) servers.insert(server);
     return servers;
 }
 
@@ -70,7 +70,7 @@ bool Discovery::quorum_lost_data(const Voters& voters) const {
     if (state.timelines.empty() && (state.provisional || state.lineage.unused(initial))) return false;
     const auto membership = quorums_of(recorded_members(state.members));
     if (!membership || !membership->has_quorum(those(voters, false))) return false;
-    const auto resumes = [&](const Proof& proof) { return proof.history || proof.promised >= state.current_epoch; };
+    const auto resumes = [&](const Proof& proof) { return proof.has_history || proof.promised >= state.current_epoch; };
     return initial.epoch() >= state.current_epoch || !std::ranges::all_of(voters | std::views::values, resumes);
 }
 
@@ -118,7 +118,7 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
 std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const {
     ZABD_ASSERT(learner.phase() == LearnerHandler::Phase::kUnlisted);
     const auto& info = learner.info();
-    if (foreign({.ensemble = info.ensemble, .history = info.history}, replica_.identity())) {
+    if (foreign({.ensemble = info.ensemble, .history_id = info.history}, replica_.identity())) {
         if (!epoch_.established() && epoch_.history_initial() == Zxid{})
             return against_leader(learner.name() + " has a history, and we have none");
         return against_learner("has the history of another ensemble");

@@ -66,14 +66,16 @@ public:
 private:
     /// What a voter's disk shows.
     struct Proof {
-        bool history = false;  // it has all that it has acknowledged
+        bool has_history = false;  // it has all that it has acknowledged
         bool copy = false;
         Epoch promised = 0;  // with this very disk, before it came to us
     };
     using Voters = std::map<ServerId, Proof>;
 
-    [[nodiscard]] Proof own_proof() const { return {.history = !replica_.holds_copy(), .copy = replica_.holds_copy()}; }
-    [[nodiscard]] static Proof proof_of(const LearnerHandler& learner, bool history);
+    [[nodiscard]] Proof own_proof() const {
+        return {.has_history = !replica_.holds_copy(), .copy = replica_.holds_copy()};
+    }
+    [[nodiscard]] static Proof proof_of(const LearnerHandler& learner, bool has_history);
     [[nodiscard]] static std::set<ServerId> those(const Voters& voters, bool with_history);
     [[nodiscard]] bool enough(const Voters& voters) const;
     /// Those without a history are a quorum of the stored members, which may have committed without us.

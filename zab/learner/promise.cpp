@@ -34,7 +34,7 @@ void Promise::send_info(bool observes, bool distant, Outputs& out) {
         .multi_address = replica_.options().multi_address,
         .priority = replica_.options().priority,
         .recorded = hard_state_.recorded(),
-        .history = identity.unused ? HistoryId::kNone : identity.history,
+        .history = identity.unused ? HistoryId::kNone : identity.history_id,
         .checks_lines = replica_.options().reconfigurable(),
         .leader = link_.leader(),
         .early_up_to_date = early_up_to_date_,
@@ -81,9 +81,9 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     // Adopt the id before the first record. If we crashed with a sibling's records under our own id, we could never
     // rejoin it.
     if (secret_ && state.lineage.unused(replica_.history().last()) && state.lineage.id != lineage_.id)
-        acceptance.history = lineage_.id;
+        acceptance.history_id = lineage_.id;
     counts_ = epoch_ > state.accepted_epoch;
-    if (!counts_ && !acceptance.history) return send_ack_epoch(out);
+    if (!counts_ && !acceptance.history_id) return send_ack_epoch(out);
     phase_ = Phase::kSaving;
     if (forms_new_ && (info->forms_new || !zabd_)) acceptance.founding_key = secret_.value_or(state.secret);
     hard_state_.accept_epoch(epoch_, acceptance, replica_.log_state(), out);

@@ -37,7 +37,7 @@ TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper serv
     HardState state{.accepted_epoch = 3, .current_epoch = 3, .has_history = true, .mixed_until = kZxidUnknown};
     state.secret.back() = 77;
     CHECK(id_to_assign(state, last) == HistoryId::kNone);
-    state.mixed_until = GENERATE(Zxid{}, Zxid::of(2, 9));  // all were taken over at once, or one by one
+    state.mixed_until = GENERATE(Zxid{}, Zxid::of(2, 9));  // all were migrated at once, or one by one
     CHECK(id_to_assign(state, last) == HistoryId{77});
     const auto for_older_versions = ensemble_id(state, last);
     state.lineage.id = HistoryId{77};

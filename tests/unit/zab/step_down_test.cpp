@@ -124,7 +124,7 @@ TEST_CASE("a successor that is dead by then is not waited for", "[zab][stepdown]
 }
 
 /// Leaders are asked again and again while servers crash and links break.
-void run_history_of_handovers(std::uint64_t seed) {
+void run_random_transfers(std::uint64_t seed) {
     INFO("seed " << seed);
     std::mt19937_64 random(seed);
     const int voters = 3 + 2 * static_cast<int>(random() % 2);
@@ -169,7 +169,7 @@ void run_history_of_handovers(std::uint64_t seed) {
 }
 
 TEST_CASE("histories agree when leaders step down, whatever else goes wrong", "[zab][stepdown][random][sweep]") {
-    for (std::uint64_t seed = 1; seed <= 500; ++seed) run_history_of_handovers(seed);
+    for (std::uint64_t seed = 1; seed <= 500; ++seed) run_random_transfers(seed);
 }
 
 TEST_CASE("a leader tells how far its learners are", "[zab][stepdown]") {
