@@ -134,15 +134,13 @@ TEST_CASE("a voter promises nothing to a winner that has restarted as the only v
 }
 
 TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[zab][branches]") {
-    using Ids = wire::MemberReport::Ids;
-    const auto distrusts = [](const wire::HistoryPosition& remembered,
-                              std::optional<Ids> ids = Ids{ServerId{2}, ServerId{1}}) {
+    const auto distrusts = [](const wire::HistoryPosition& remembered, ServerId to = ServerId{1}) {
         auto state = Bench::usual_state();
         wire::mark_as_new(state.secret, 7);
         Bench bench(state);
         ConsistencyCheck check(bench.replica);
         check.start();
-        check.on(ReportReceived{ServerId{2}, {.receiver = remembered, .ids = ids}}, bench.out);
+        check.on(ReportReceived{ServerId{2}, {.receiver = remembered, .from = ServerId{2}, .to = to}}, bench.out);
         return check.distrusts();
     };
     CHECK(distrusts({7, 1, Zxid::of(1, 6)}));
@@ -151,10 +149,8 @@ TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[z
     CHECK_FALSE(distrusts({8, 3, Zxid::of(3, 5)}));
     CHECK_FALSE(distrusts({}));
 
-    // The sender may take us for the member that had our address. It knows who we are only if we have dialled it.
-    CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 6)}, Ids{ServerId{2}, ServerId{3}}));
-    CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 6)}, std::nullopt));
-    CHECK(PeerReports(ServerId{2}).is_about_us(ServerId{1}, {}));
+    // The sender may take us for the member that had our address.
+    CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 6)}, ServerId{3}));
 }
 
 }  // namespace
