@@ -113,8 +113,7 @@ public:
     [[nodiscard]] bool correction_due(Instant now, const wire::Notification& received);
     /// The sender's members, if they are newer than ours and of our ensemble.
     [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& received) const;
-    /// We adopt such members: leaves this round, and begins the next as soon as they are saved. Requires that we have no
-    /// role.
+    /// Leaves this round for newer members. The next begins once they are saved. Requires that we have no role.
     void look_again(Instant now);
 
     [[nodiscard]] const Election& election() const { return election_; }

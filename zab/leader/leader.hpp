@@ -61,7 +61,7 @@ public:
     void on(Instant now, const Submit& submit, Outputs& out);
     void on(const Confirm& confirm, Outputs& out) { confirmations_.request(confirm.asker, out); }
     void on(const Revoke& revoke);
-    /// These three require an established epoch.
+    /// The next three require an established epoch.
     void on(Instant now, const StepDown& step_down);
     void on(Instant now, const Invite& invite, Outputs& out);
     void on(const RotateKey& rotate, Outputs& out);
