@@ -1,8 +1,8 @@
 // Looks up the connection of a session across the ensemble. Only the member that holds the connection knows it.
 #pragma once
 
+#include "admin/auth/path_visibility.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/path_visibility.hpp"
 #include "core/inspect/inspect.hpp"
 
 #include <boost/asio/awaitable.hpp>

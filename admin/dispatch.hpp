@@ -1,7 +1,7 @@
 // Checks a request, calls its handler and completes the response.
 #pragma once
 
-#include "admin/access.hpp"
+#include "admin/auth/access.hpp"
 #include "admin/read_gate.hpp"
 #include "admin/router.hpp"
 #include "net/http/http.hpp"

@@ -1,8 +1,8 @@
 #include "config/key_sources.hpp"
 
 #include "base/text.hpp"
+#include "config/checks/near_misses.hpp"
 #include "config/keys.hpp"
-#include "config/near_misses.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

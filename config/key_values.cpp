@@ -8,7 +8,7 @@
 #include "base/system/file_call.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
-#include "config/mistakes.hpp"
+#include "config/checks/mistakes.hpp"
 #include "storage/layout.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "config/keys.hpp"
 
 #include "base/properties.hpp"
+#include "config/checks/tls_checks.hpp"
 #include "config/special_values.hpp"
-#include "config/tls_checks.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,8 +3,8 @@
 #include "base/system/background_call.hpp"
 #include "base/system/file_call.hpp"
 #include "base/text.hpp"
+#include "config/checks/mistakes.hpp"
 #include "config/dynamic_files.hpp"
-#include "config/mistakes.hpp"
 #include "storage/backup/store/environment.hpp"
 #include "storage/backup/store/remote_address.hpp"
 

@@ -2,8 +2,8 @@
 
 #include "base/config_number.hpp"
 #include "base/system/text_file.hpp"
+#include "config/checks/mistakes.hpp"
 #include "config/config.hpp"
-#include "config/mistakes.hpp"
 #include "storage/backup/store/remote_address.hpp"
 #include "wire/keeper.hpp"
 #include "znode/acl_rules.hpp"

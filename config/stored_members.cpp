@@ -1,6 +1,6 @@
 #include "config/stored_members.hpp"
 
-#include "config/ensemble_checks.hpp"
+#include "config/checks/ensemble_checks.hpp"
 #include "zab/configuration_tracker.hpp"
 
 #include <fmt/format.h>

@@ -1,77 +1,38 @@
-// Runs an Installer (installer.hpp) on a thread of its own.
+// Installs the snapshots that a learner receives, without threads. installer_thread.hpp has the thread.
 //
-// Use       put() the images of a whole state, the first ones with `begins`, then finish(). When `done` was called,
-//           start the new log and checkpoint, pass them what was kept for them, and retire() the old ones.
-// Order     Save hard state that refers to the new history only after `done`: otherwise it might be durable without
-//           that history.
-// Threads   calls from one thread (the core's). The work and `done` run on a thread of their own, which the first call
-//           starts.
-// Errors    If the disk is full, every step is retried each second, until it succeeds or drop() is called.
-//           Any other failed write or fsync stops the process.
-// Bounds    Images are written in batches of Draft::kBatchBytes. The caller keeps queued_bytes() small.
-//
-// Whatever is to be appended to the log or put into the checkpoint after finish() belongs to the new ones, so the
-// caller keeps it until `done`. Ignore callbacks of the old ones from finish() on.
+// Use       put() the images of a whole state, the first ones with `begins`, then finish(). Close the former log and
+//           checkpoint, and call drop(). In between, call work() while has_work(): only it and finish() use the disk.
+// Errors    as in Draft. Once finish() was called, only finish() may follow until it succeeds.
 #pragma once
 
-#include "base/ids.hpp"
-#include "base/state_images.hpp"
-#include "storage/checkpoint/checkpoint.hpp"
+#include "storage/draft.hpp"
 #include "storage/generations.hpp"
-#include "storage/hard_state_writer.hpp"
-#include "storage/log/log.hpp"
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <memory>
 #include <optional>
+#include <utility>
 
 namespace zabd::storage {
 
-/// Gives the parts of an open generation their threads, which are not started yet.
-struct GenerationThreads {
-    Generations generations;
-    CheckpointTriggers triggers;
-    FileWatch& watch;
-
-    /// `store` holds the state at `zxid`.
-    [[nodiscard]] std::unique_ptr<Checkpoint> checkpoint(Generation generation, std::unique_ptr<CheckpointStore> store,
-                                                         Zxid zxid) const;
-    [[nodiscard]] std::unique_ptr<Log> log(Generation generation, std::unique_ptr<LogSegments> segments) const;
-};
-
-/// The new log and checkpoint, not started yet.
-struct Installed {
-    Zxid zxid;
-    std::unique_ptr<Checkpoint> checkpoint;
-    std::unique_ptr<Log> log;  // empty, and begins after `zxid`
-};
-
 class SnapshotInstaller {
 public:
-    /// `hard_state` and the watch must outlive the installer.
-    SnapshotInstaller(const GenerationThreads& threads, Generation valid, HardStateWriter& hard_state);
-    ~SnapshotInstaller();
-    SnapshotInstaller(const SnapshotInstaller&) = delete;
-    SnapshotInstaller& operator=(const SnapshotInstaller&) = delete;
+    SnapshotInstaller(Generations generations, Generation valid)
+        : generations_(std::move(generations)), valid_(valid) {}
 
-    /// `begins`: these images are the first of a state. Anything put before is discarded.
+    /// `begins`: discards what was put before. After drop(), images are ignored until the next state begins.
     void put(StateImages images, bool begins);
-    /// The state is complete. `zxid` must be that of the last images.
-    void finish(Zxid zxid, std::function<void(Installed)> done);
-    /// Discards what was put. Do not call between finish() and `done`.
+    /// Only the valid generation is still needed.
     void drop();
-    /// Stops the log and checkpoint that were in use before `done`, and removes their files.
-    void retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint);
-    /// Of images that were put, and that the installer has not taken up yet.
-    [[nodiscard]] std::uint64_t queued_bytes() const;
-    /// The failure of the step that waits for space. nullopt: none does.
-    [[nodiscard]] std::optional<Error> disk_full_error() const;
+    [[nodiscard]] bool has_draft() const { return draft_.has_value(); }
+    [[nodiscard]] bool has_work() const { return must_clean_ || (draft_ && draft_->wants_write()); }
+    Result<void> work();
+    /// Requires has_draft(). `zxid` is that of the last images, and the new log begins after it.
+    Result<OpenGeneration> finish(Zxid zxid, const Switch& switch_to);
 
 private:
-    class Impl;
-    std::unique_ptr<Impl> impl_;
+    Generations generations_;
+    Generation valid_;
+    std::optional<Draft> draft_;
+    bool must_clean_ = false;  // other generations may have files, and draft_ has none yet
 };
 
 }  // namespace zabd::storage

@@ -35,7 +35,7 @@ Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisito
     const auto valid = storage.hard_state_found.generation;
     storage.log = threads.log(valid, std::move(found.log));
     storage.hard_state = std::make_unique<HardStateWriter>(std::move(found.hard_state));
-    storage.installer = std::make_unique<SnapshotInstaller>(threads, valid, *storage.hard_state);
+    storage.installer = std::make_unique<InstallerThread>(threads, valid, *storage.hard_state);
     return storage;
 }
 

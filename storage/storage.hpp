@@ -9,10 +9,10 @@
 #include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
 #include "storage/hard_state_writer.hpp"
+#include "storage/installer_thread.hpp"
 #include "storage/log/log.hpp"
 #include "storage/origin.hpp"
 #include "storage/recovery.hpp"
-#include "storage/snapshot_installer.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -37,7 +37,7 @@ struct Storage {
     std::unique_ptr<HardStateWriter> hard_state;
     std::unique_ptr<Checkpoint> checkpoint;
     std::unique_ptr<Log> log;
-    std::unique_ptr<SnapshotInstaller> installer;
+    std::unique_ptr<InstallerThread> installer;
     StoredHardState hard_state_found;
     CheckpointSummary checkpoint_found;
     LogScan log_found;

@@ -2,10 +2,10 @@
 #include "admin/api/audit.hpp"
 
 #include "admin/audit/audit_pages.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/json_text.hpp"
-#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "base/number.hpp"
 

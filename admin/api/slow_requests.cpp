@@ -2,8 +2,8 @@
 #include "admin/metrics/slow_requests.hpp"
 
 #include "admin/api/at_parameter.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 

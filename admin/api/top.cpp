@@ -1,8 +1,8 @@
 // GET /api/v1/top: the busiest paths.
 #include "admin/ask.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/body.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "storage/backup/recovery_target.hpp"

@@ -1,7 +1,7 @@
 // GET /api/v1/tree/PATH with the parameters search and size.
 #include "admin/api/tree_reads.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/body.hpp"
-#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "admin/search_pattern.hpp"
 #include "znode/path.hpp"

@@ -1,8 +1,8 @@
 // GET /api/v1/tree/PATH?recursive=true: streams a subtree, one line of JSON per node.
 #include "admin/api/tree_reads.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/body.hpp"
 #include "admin/json_text.hpp"
-#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 
 #include <nlohmann/json.hpp>

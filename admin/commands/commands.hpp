@@ -5,7 +5,7 @@
 //           to the API, which has pages.
 #pragma once
 
-#include "admin/path_visibility.hpp"
+#include "admin/auth/path_visibility.hpp"
 #include "admin/services.hpp"
 
 #include <boost/asio/awaitable.hpp>

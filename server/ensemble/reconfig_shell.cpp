@@ -1,7 +1,7 @@
 #include "server/ensemble/reconfig_shell.hpp"
 
+#include "config/checks/member_warnings.hpp"
 #include "config/listeners.hpp"
-#include "config/member_warnings.hpp"
 #include "server/system/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>

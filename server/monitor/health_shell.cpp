@@ -1,9 +1,9 @@
 #include "server/monitor/health_shell.hpp"
 
 #include "base/system/file_call.hpp"
+#include "config/checks/member_warnings.hpp"
 #include "config/dynamic_files.hpp"
 #include "config/listeners.hpp"
-#include "config/member_warnings.hpp"
 #include "server/system/hung_files.hpp"
 #include "server/system/server_log.hpp"
 

@@ -168,7 +168,7 @@ Result<Store::Opened> Store::recover() {
     hard_state_ = std::move(found.hard_state);
     valid.log = std::move(found.log);
     use(std::move(valid));
-    installer_ = std::make_unique<storage::Installer>(all, generation_);
+    installer_ = std::make_unique<storage::SnapshotInstaller>(all, generation_);
     opened.checkpoint = twin_->stored();
     opened.torn_bytes = found.scan.torn_bytes;
     plant_bugs(opened.begin.hard_state, stage_.planted);

@@ -10,10 +10,10 @@
 #include "core/imported_state.hpp"
 #include "storage/checkpoint/writer.hpp"
 #include "storage/hard_state.hpp"
-#include "storage/installer.hpp"
 #include "storage/log/writer.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/repair.hpp"
+#include "storage/snapshot_installer.hpp"
 #include "tests/sim/checkpoint_twin.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/images.hpp"
@@ -93,7 +93,7 @@ public:
     [[nodiscard]] const HardState& hard_state() const { return current(); }
     Result<void> save(const HardState& state);
 
-    [[nodiscard]] storage::Installer& installer() { return *installer_; }
+    [[nodiscard]] storage::SnapshotInstaller& installer() { return *installer_; }
     /// The state that was put replaces log and checkpoint. After ErrorKind::kNoSpace call it again.
     Result<void> install(Zxid zxid);
     /// The repair from memory. Call close() afterwards.
@@ -136,7 +136,7 @@ private:
     std::unique_ptr<storage::LogWriter> log_;
     std::unique_ptr<storage::CheckpointWriter> checkpoint_;
     CheckpointTwin* twin_ = nullptr;
-    std::unique_ptr<storage::Installer> installer_;
+    std::unique_ptr<storage::SnapshotInstaller> installer_;
 };
 
 }  // namespace zabd::sim

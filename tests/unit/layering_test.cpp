@@ -188,6 +188,8 @@ const std::set<std::string> kSubjectDirectories{
     "core/inspect",
     "core/membership",
     "admin/audit",
+    "admin/auth",
+    "config/checks",
     "admin/commands",
     "admin/metrics",
     "admin/locks",

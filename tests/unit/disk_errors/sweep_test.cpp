@@ -5,7 +5,7 @@
 #include "server/runtime.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/contents.hpp"
-#include "storage/installer.hpp"
+#include "storage/snapshot_installer.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 #include "tests/unit/disk_errors/failing_calls.hpp"
@@ -150,7 +150,7 @@ TEST_CASE("any error in an install leaves the old state or the new one") {
         const auto generations =
             storage::Generations(storage::real_file_system(), server.layout(), server.metadata().identity);
         const auto hard_state = open_hard_state(generations.files(), server.layout()).value();
-        storage::Installer installer(generations, 0);
+        storage::SnapshotInstaller installer(generations, 0);
         inject(fault);
         server.memory().inspect().for_each_images(
             [&](StateImages images) { installer.put(std::move(images), !installer.has_draft()); });

@@ -1,4 +1,4 @@
-#include "config/ensemble_checks.hpp"
+#include "config/checks/ensemble_checks.hpp"
 
 #include "base/host_port.hpp"
 #include "base/system/text_file.hpp"

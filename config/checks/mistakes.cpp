@@ -1,4 +1,4 @@
-#include "config/mistakes.hpp"
+#include "config/checks/mistakes.hpp"
 
 #include "base/properties.hpp"
 #include "storage/layout.hpp"

@@ -1,4 +1,4 @@
-#include "config/near_misses.hpp"
+#include "config/checks/near_misses.hpp"
 
 #include "base/suggestions.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "config/monitoring_checks.hpp"
+#include "config/checks/monitoring_checks.hpp"
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "config/member_warnings.hpp"
+#include "config/checks/member_warnings.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "storage/snapshot_installer.hpp"
+#include "storage/installer_thread.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
@@ -25,7 +25,7 @@ StorageOptions installer_options(const fs::path& root) {
     return {.data_root = root, .log_root = {}, .log = {.segment_bytes = 64 << 10, .retain_bytes = 0}};
 }
 
-void put_snapshot(SnapshotInstaller& installer, const std::string& data) {
+void put_snapshot(InstallerThread& installer, const std::string& data) {
     for (std::uint64_t id = 1; id <= kSnapshotNodes; ++id) installer.put(image_of(kSnapshotZxid, id, data), id == 1);
 }
 
@@ -44,7 +44,7 @@ void switch_generation(StoredServer& server) {
     server.await_durable(Zxid{kSnapshotZxid.value + 3});
 }
 
-Error await_lack_of_space(const SnapshotInstaller& installer) {
+Error await_lack_of_space(const InstallerThread& installer) {
     for (;; std::this_thread::yield())
         if (const auto lack = installer.disk_full_error()) return *lack;
 }

@@ -1,8 +1,8 @@
-#include "config/sasl_checks.hpp"
+#include "config/checks/sasl_checks.hpp"
 
 #include "base/text.hpp"
+#include "config/checks/mistakes.hpp"
 #include "config/key_sources.hpp"
-#include "config/mistakes.hpp"
 #include "config/name_rules.hpp"
 #include "net/sasl/jaas.hpp"
 

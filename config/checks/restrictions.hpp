@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/checks/near_misses.hpp"
 #include "config/key_sources.hpp"
 #include "config/key_values.hpp"
-#include "config/near_misses.hpp"
 
 #include <optional>
 #include <span>

@@ -1,4 +1,4 @@
-#include "admin/token_files.hpp"
+#include "admin/auth/token_files.hpp"
 
 #include "base/system/file_call.hpp"
 #include "server/system/server_log.hpp"

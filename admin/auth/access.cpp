@@ -1,6 +1,6 @@
-#include "admin/access.hpp"
+#include "admin/auth/access.hpp"
 
-#include "admin/local_token.hpp"
+#include "admin/auth/local_token.hpp"
 #include "admin/reply.hpp"
 #include "base/base64.hpp"
 #include "base/host_port.hpp"

@@ -1,4 +1,4 @@
-#include "admin/access.hpp"
+#include "admin/auth/access.hpp"
 
 #include "tests/catch.hpp"
 

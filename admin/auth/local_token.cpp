@@ -1,4 +1,4 @@
-#include "admin/local_token.hpp"
+#include "admin/auth/local_token.hpp"
 
 #include "base/system/file_call.hpp"
 #include "ops/local_token.hpp"

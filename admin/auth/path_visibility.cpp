@@ -1,4 +1,4 @@
-#include "admin/path_visibility.hpp"
+#include "admin/auth/path_visibility.hpp"
 
 #include "admin/ask.hpp"
 

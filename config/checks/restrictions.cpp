@@ -1,9 +1,9 @@
-#include "config/restrictions.hpp"
+#include "config/checks/restrictions.hpp"
 
 #include "base/properties.hpp"
 #include "base/text.hpp"
+#include "config/checks/mistakes.hpp"
 #include "config/keys.hpp"
-#include "config/mistakes.hpp"
 #include "znode/limit_rules.hpp"
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "config/tls_checks.hpp"
+#include "config/checks/tls_checks.hpp"
 
 #include "base/properties.hpp"
 #include "base/system/file_call.hpp"
