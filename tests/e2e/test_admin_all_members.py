@@ -240,7 +240,7 @@ def test_members_answer_without_a_quorum_unless_their_endpoint_is_switched_off(t
 def test_zookeeper_is_named_and_sent_nothing(tmp_path):
     with Members(tmp_path, kinds={3: "zookeeper"}, config=CONFIG) as ensemble, ensemble.client_at(2) as client:
         for route in ROUTES:
-            ensemble.await_missing(1, route, {3: "it is ZooKeeper"})
+            ensemble.await_missing(1, route, {3: "it is ZooKeeper, or has not reported yet"})
         ensemble.admin(1).await_answer(f"/api/v1/sessions/{session_of(client)}?servers=all",
                                        lambda body: body["server"] == 2)
         ensemble.await_all_in()
