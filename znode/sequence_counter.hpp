@@ -3,8 +3,8 @@
 // At 2^31 - 1 the counter is exhausted for as long as the node exists, and gives no more numbers. Creates that are not
 // sequential still succeed. Each transaction carries the parent's new count, and the digest covers it.
 //
-// - zabd counts on from -2^31, so that cversion and pzxid still show each create. Members of 0.3.0 accept nothing else.
-//   Before -1, which in a transaction means "omitted", the count wraps again.
+// - zabd counts on from -2^31, so that cversion and pzxid still show each create. Before -1, which in a
+//   transaction means "omitted", the count wraps again.
 // - ZooKeeper proposes -2^31 too, but applies a count only if it is higher. So its counter stays, and the pzxid with
 //   it. While a ZooKeeper server is a member, a zabd leader lets the counter stay as well.
 #pragma once

@@ -192,7 +192,7 @@ TEST_CASE("revalidation asks with twelve bytes and answers with nine", "[wire][q
     CHECK_FALSE(decoded<SessionValidity>(unhex("0200000000000001")));
 }
 
-TEST_CASE("a claim and recorded epochs follow what earlier versions read", "[wire][quorum]") {
+TEST_CASE("a claim and recorded epochs follow what ZooKeeper reads", "[wire][quorum]") {
     const SessionTouch touch{SessionId{7}, 4000};
     const auto claimed = encoded_revalidation({touch, Revalidation::Claim{false, Zxid::of(2, 3)}});
     CHECK(claimed.view().starts_with(encoded(touch)));
