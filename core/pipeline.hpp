@@ -16,6 +16,7 @@
 //           state may be ahead of the new log.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/ring.hpp"
@@ -60,6 +61,7 @@ public:
 
     /// Requires that transactions wait.
     void defer(zab::RoleChanged serving) {
+        ZABD_ASSERT(!queue_.empty());
         role_ = std::move(serving);
         before_role_ = queue_.size();
     }
@@ -84,7 +86,10 @@ private:
 class Unlogged {
 public:
     /// The transaction at `zxid` is not durable, and is about to change the state `before`.
-    void add(Zxid zxid, zab::DigestSample before) { transactions_.push_back({zxid, before}); }
+    void add(Zxid zxid, zab::DigestSample before) {
+        ZABD_ASSERT(before.zxid < zxid);
+        transactions_.push_back({zxid, before});
+    }
     /// release() passes them to the checkpoint, in order.
     void hold(StateImages images) { images_.push_back(std::move(images)); }
 

@@ -8,6 +8,7 @@
 // Errors    none. An unknown id is a broken invariant.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/state_images.hpp"
 #include "wire/acl.hpp"
 
@@ -34,7 +35,10 @@ public:
     [[nodiscard]] bool contains(AclId id) const;
     [[nodiscard]] const wire::AclList& list(AclId id) const;
     /// For a caller that needs the list after its last node has gone. `id` must not be kOpen.
-    [[nodiscard]] SharedAcl share(AclId id) const { return entries_.at(id).list; }
+    [[nodiscard]] SharedAcl share(AclId id) const {
+        ZABD_ASSERT(id != AclId::kOpen);
+        return entries_.at(id).list;
+    }
     [[nodiscard]] std::size_t encoded_bytes(AclId id) const;
 
     /// Removes the lists without users, and appends an image for each.

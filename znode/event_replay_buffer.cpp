@@ -43,6 +43,7 @@ std::uint64_t slashes_in(std::uint64_t word) {
 void EventReplayBuffer::add(Zxid zxid, const std::vector<Trigger>& triggers, const AclTable& acls) {
     if (!enabled() || triggers.empty()) return;
     if (blocks_.empty()) blocks_.emplace_back();
+    ZABD_ASSERT(zxid >= blocks_.back().last);
     if (blocks_.back().bytes > std::min(kBlockBytesMax, bytes_max_ / kBlocksMin)) begin_block();
     auto& block = blocks_.back();
     const auto bytes_before = block.bytes;
@@ -62,6 +63,7 @@ void EventReplayBuffer::add(Zxid zxid, const std::vector<Trigger>& triggers, con
     bytes_ += block.bytes - bytes_before;
     for (; bytes_ > bytes_max_; blocks_.pop_front()) {
         complete_after_ = blocks_.front().last;
+        ZABD_ASSERT(bytes_ >= blocks_.front().bytes);
         bytes_ -= blocks_.front().bytes;
     }
 }

@@ -117,7 +117,9 @@ void Watches::add_group(Slot slot, WatchKind kind, Fired& fired) const {
 
 void Watches::for_each_in(WatcherGroup group, const std::function<void(ConnectionId)>& visit) const {
     const auto kinds = static_cast<Kinds>(group);
-    for (const auto& watcher : paths_[std::to_underlying(group) >> 8].watchers)
+    const auto& path = paths_[std::to_underlying(group) >> 8];
+    ZABD_ASSERT(path.any(kinds));
+    for (const auto& watcher : path.watchers)
         if ((watcher.kinds & kinds) != 0) visit(watcher.connection);
 }
 
@@ -144,7 +146,9 @@ std::size_t Watches::remove_some(ConnectionId connection, std::size_t paths_max)
     const auto count = std::min(count_of(connection), paths_max);
     for (auto left = count; left != 0; --left) {
         const auto slot = owners_.at(connection).paths.back();
-        change_kinds(slot, *position(paths_[slot].watchers, connection), 0);
+        auto& watcher = *position(paths_[slot].watchers, connection);
+        ZABD_ASSERT(watcher.connection == connection);
+        change_kinds(slot, watcher, 0);
         sweep(slot);
     }
     return count;
@@ -176,6 +180,7 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
     if (before == 0) {
         watcher.place = static_cast<std::uint32_t>(owner.paths.size());
         owner.paths.push_back(slot);
+        ZABD_ASSERT(path.tombstones != 0);
         --path.tombstones;
         subtrees_.add(slot, path.text);
         memory_bytes_ += kWatcherBytes;

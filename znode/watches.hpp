@@ -55,6 +55,7 @@ public:
     void catch_up(std::size_t slots, std::size_t max, auto&& at) {
         if (!behind_) return;
         auto& [top, count] = *std::ranges::find_if(counts_, is_partial);
+        ZABD_ASSERT(count.slots <= slots);
         for (; count.slots < slots && max != 0; ++count.slots, --max)
             if (const auto [path, entries] = at(count.slots); is_at_or_below(path, top)) count.entries += entries;
         if (count.slots == slots) count.slots = kAllSlots;

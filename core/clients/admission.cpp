@@ -1,5 +1,7 @@
 #include "core/clients/admission.hpp"
 
+#include "base/assert.hpp"
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -51,12 +53,14 @@ HeldFrame Admission::take_ping(Client& client) {
 HeldFrame Admission::take_front(HeldFrames& held) {
     if (held.front().ping) --held.pings_;
     set_held_bytes(held, held.bytes_ - held.front().frame.size());
+    ZABD_ASSERT(frames_held_ != 0);
     --frames_held_;
     return held.queue_.pop_front();
 }
 
 void Admission::release(Client& client) {
     set_held_bytes(client.held, 0);
+    ZABD_ASSERT(frames_held_ >= client.held.size());
     frames_held_ -= client.held.size();
     client.held = {};
     lock_delay_.forget(client.id);
@@ -145,17 +149,21 @@ void Admission::await_credit(Client& client, std::uint64_t cost) {
 /// memory that the shell needs to read a large request.
 void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
     const auto excess = bytes - std::min<std::size_t>(bytes, 3 * core_.memory_left.client_bytes);
+    ZABD_ASSERT(excess_bytes_ >= held.excess_bytes_);
     excess_bytes_ = excess_bytes_ - std::exchange(held.excess_bytes_, excess) + excess;
     held.bytes_ = bytes;
 }
 
 /// A quantum has several writes, which saves system calls. All quanta together are less than the smallest window.
 void Admission::begin_grant(Client& client) {
+    ZABD_ASSERT(!grant_);
     client.held.awaits_credit_ = false;
     grant_ = Grant{.quantum = core_.options.write_window_bytes / 4 / (credit_queue_.size() + 1)};
 }
 
 void Admission::end_grant(Client& client, const FairQueue::Turn& turn) {
+    ZABD_ASSERT(turn.connection == client.id);
+    ZABD_ASSERT(grant_);
     const auto grant = *std::exchange(grant_, std::nullopt);
     client.held.credit_finish_ = credit_queue_.served(turn, grant.spent * kUnitsPerByte);
     if (grant.next_cost) credit_queue_.add(client.id, client.held.credit_finish_, *grant.next_cost * kUnitsPerByte);

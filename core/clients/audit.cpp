@@ -1,5 +1,6 @@
 #include "core/clients/audit.hpp"
 
+#include "base/assert.hpp"
 #include "core/request.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -51,6 +52,7 @@ void Audit::refused(const Client& client, wire::OpCode op, std::string_view body
 
 void Audit::applied(const Client& client, const PendingRequest& done, Zxid zxid,
                     std::span<const znode::OperationResult> results, Outputs& out) {
+    ZABD_ASSERT(core_.options.audit);
     const auto operations = audited_operations(done.op, body_of(done.frame));
     const bool failed = std::ranges::any_of(results, [](const auto& one) { return one.error != wire::ErrorCode::kOk; });
     for (std::size_t i = 0; i < operations.size(); ++i) {

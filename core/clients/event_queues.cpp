@@ -55,6 +55,7 @@ void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigge
 
 /// For the last event.
 std::uint32_t EventQueues::add_link() {
+    ZABD_ASSERT(!open_->events.empty());
     open_->links.push_back({.event = static_cast<std::uint32_t>(open_->events.size() - 1)});
     count(sizeof(Fanout::Link));
     return static_cast<std::uint32_t>(open_->links.size() - 1);
@@ -95,6 +96,7 @@ void EventQueues::count(std::size_t bytes) {
 
 void EventQueues::seal() {
     if (!open_) return;
+    ZABD_ASSERT(bytes_ >= open_->bytes);
     if (open_.use_count() == 1) bytes_ -= open_->bytes;
     open_.reset();
     if (!lists_.empty()) lists_.clear();
@@ -102,7 +104,9 @@ void EventQueues::seal() {
 
 void EventQueues::pop_list(Client& client) {
     const auto list = client.unsent.events_.pop_front();
+    ZABD_ASSERT(bytes_ >= list.fanout->bytes);
     if (list.fanout.use_count() == 1) bytes_ -= list.fanout->bytes;
+    ZABD_ASSERT(lists_queued_ != 0);
     --lists_queued_;
 }
 

@@ -1,5 +1,6 @@
 #include "core/clients/lock_delay.hpp"
 
+#include "base/assert.hpp"
 #include "zab/epoch_floor.hpp"
 #include "znode/write_requests.hpp"
 
@@ -39,6 +40,7 @@ bool LockDelay::hold_if_ephemeral(ConnectionId connection, const Request& reques
 }
 
 std::string LockDelay::text() const {
+    ZABD_ASSERT(active());
     const auto left = std::chrono::ceil<std::chrono::seconds>(until_ - core_.now.monotonic);
     return "locks and other ephemerals wait for " + std::to_string(left.count()) +
            " s more, until every session of the former history has timed out";

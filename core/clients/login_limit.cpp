@@ -1,5 +1,7 @@
 #include "core/clients/login_limit.hpp"
 
+#include "base/assert.hpp"
+
 namespace zabd::core {
 
 void LoginLimit::failed(const std::string& address, Instant now) {
@@ -11,7 +13,9 @@ void LoginLimit::failed(const std::string& address, Instant now) {
     }
     const auto [entry, fresh] = failures_.try_emplace(address, Failures{.until = now + kWindow});
     if (fresh) addresses_.push_back(address);
+    ZABD_ASSERT(addresses_.size() == failures_.size());
     ++entry->second.count;
+    ZABD_ASSERT(addresses_.size() <= kAddressesMax);
 }
 
 bool LoginLimit::reached(const std::string& address, Instant now) const {

@@ -4,6 +4,7 @@
 // CPU time that a client has used beyond its estimated work is its debt, which adds to the cost of its next turn.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/ids.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
@@ -44,6 +45,7 @@ public:
         friend auto operator<=>(const Turn&, const Turn&) = default;
     };
     [[nodiscard]] Turn next() {
+        ZABD_ASSERT(!queue_.empty());
         const auto turn = queue_.top();
         queue_.pop();
         return turn;
@@ -78,6 +80,7 @@ public:
     [[nodiscard]] FairQueue::Turn next_turn() { return turns_.next(); }
     /// `cost` includes what take_debt() has returned when the turn began.
     void end_turn(Client& client, const FairQueue::Turn& turn, std::uint64_t cost) {
+        ZABD_ASSERT(turn.connection == client.id);
         client.turn.scheduled_ = false;
         client.turn.finish_ = turns_.served(turn, cost);
     }

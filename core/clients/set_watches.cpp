@@ -1,5 +1,6 @@
 #include "core/clients/set_watches.hpp"
 
+#include "base/assert.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path_trie.hpp"
 
@@ -34,7 +35,9 @@ class Coverage {
 public:
     /// There is at least one path.
     Coverage(const std::vector<wire::Text>& exact, const std::vector<wire::Text>& recursive)
-        : exact_(exact.begin(), exact.end()), prefix_(exact.empty() ? recursive.front() : exact.front()) {
+        : exact_(exact.begin(), exact.end()) {
+        ZABD_ASSERT(!exact.empty() || !recursive.empty());
+        prefix_ = exact.empty() ? recursive.front() : exact.front();
         for (const auto* paths : {&exact, &recursive})
             for (const std::string_view path : *paths)
                 prefix_ = {prefix_.begin(), std::ranges::mismatch(prefix_, path).in1};
@@ -127,13 +130,19 @@ void WatchRestorer::find_changed(const znode::EventReplayBuffer& buffer) {
 /// deletion in its parent, or in the next node above that still exists.
 bool WatchRestorer::may_have_changed(std::string_view path) const {
     if (const auto* node = tree_.find(path)) return unseen(node->mzxid()) || unseen(node->pzxid());
-    return path.starts_with('/') && unseen(tree_.find(tree_.existing_ancestor(path))->pzxid());
+    if (!path.starts_with('/')) return false;
+    const auto* ancestor = tree_.find(tree_.existing_ancestor(path));
+    ZABD_ASSERT(ancestor);
+    return unseen(ancestor->pzxid());
 }
 
 void WatchRestorer::replay(const znode::EventReplayBuffer& buffer) {
     const Coverage coverage(changed_, changed_below_);
+    Zxid last;
     const auto passed = buffer.for_each_after(
         request_.relative_zxid, coverage.prefix(), [&](const znode::EventReplayBuffer::Past& past) {
+            ZABD_ASSERT(past.zxid >= last);
+            last = past.zxid;
             if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
                 notify(past.zxid, past.type, past.path);
         });
@@ -193,6 +202,7 @@ void WatchRestorer::set_if_unchanged(const std::vector<wire::Text>& paths, Watch
 
 ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context,
                       const znode::EventReplayBuffer& buffer, const EmitEvent& emit) {
+    ZABD_ASSERT(op == OpCode::kSetWatches || op == OpCode::kSetWatches2);
     const auto request = decode(op, body);
     if (!request) return ErrorCode::kMarshallingError;
     const auto wanted = request->data.size() + request->exist.size() + request->child.size() +

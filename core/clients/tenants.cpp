@@ -109,11 +109,13 @@ bool Tenants::count_new_session(const Client& client, Outputs& out) {
 }
 
 void Tenants::count_session(Membership& membership) {
+    ZABD_ASSERT(!membership.counted);
     membership.counted = true;
     for (auto* account : membership.accounts) ++account->sessions;
 }
 
 Tenants::Membership& Tenants::join(const Client& client) {
+    ZABD_ASSERT(any());
     if (auto& known = memberships_[client.id]; known.identities == client.identities.size()) return known;
     const bool super = std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0;
     if (super) leave(client.id);
@@ -124,6 +126,7 @@ Tenants::Membership& Tenants::join(const Client& client) {
     for (const auto& named : rules_) {
         for (auto& tenant : znode::tenants_of(named.second, client.identities)) {
             auto& account = accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second;
+            ZABD_ASSERT(!account.is_subtree());
             if (!account.members.insert(client.id).second) continue;
             membership.accounts.push_back(&account);
             if (membership.counted) ++account.sessions;
@@ -141,11 +144,14 @@ void Tenants::leave(ConnectionId connection) {
     if (found == memberships_.end()) return;
     auto& membership = found->second;
     for (auto* account : membership.accounts) {
-        account->members.erase(connection);
+        const auto erased = account->members.erase(connection);
+        ZABD_ASSERT(erased == 1);
         if (membership.counted) --account->sessions;
+        ZABD_ASSERT(account->sessions <= account->members.size());
     }
     while (!membership.in_flight.empty()) {
         const auto write = membership.in_flight.pop_front();
+        ZABD_ASSERT(write.account->ephemerals_in_flight >= write.ephemerals);
         write.account->ephemerals_in_flight -= write.ephemerals;
     }
     sleepers_.erase({membership.wakes_at, connection});
@@ -163,6 +169,7 @@ bool Tenants::all_accounts(const Client& client, auto&& visit) {
 
 Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t per_second) {
     constexpr std::uint64_t kAmountMax = std::uint64_t{1} << 32;
+    ZABD_ASSERT(per_second != 0);
     const auto start = std::max(used_until_ns, in_ns(now) - kSecondNs);
     const auto takes = static_cast<std::int64_t>(std::min(amount, kAmountMax) * kSecondNs / per_second);
     used_until_ns = std::min(start + takes, in_ns(now) + kDebtMaxNs);

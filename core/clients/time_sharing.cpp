@@ -1,10 +1,13 @@
 #include "core/clients/time_sharing.hpp"
 
+#include "base/assert.hpp"
+
 #include <algorithm>
 
 namespace zabd::core {
 
 bool TimeSharing::begin_turn() {
+    ZABD_ASSERT(!open_);
     for_credit_ = admission_.can_grant_credit() && !(for_credit_ && scheduler_.has_turns());
     const auto turn = for_credit_ ? admission_.next_for_credit() : scheduler_.next_turn();
     auto* client = connections_.find(turn.connection);
@@ -20,6 +23,7 @@ bool TimeSharing::begin_turn() {
 }
 
 void TimeSharing::end_turn(bool more) {
+    ZABD_ASSERT(open_);
     const auto open = *std::exchange(open_, std::nullopt);
     core_.work.add(Work::kItem);  // only now, so that each turn has work left for its first piece
     if (for_credit_) {

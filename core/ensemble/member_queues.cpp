@@ -1,5 +1,6 @@
 #include "core/ensemble/member_queues.hpp"
 
+#include "base/assert.hpp"
 #include "wire/quorum.hpp"
 
 #include <limits>
@@ -17,7 +18,10 @@ std::optional<wire::OpCode> write_in(const wire::QuorumPacket& packet) {
 }  // namespace
 
 void MemberQueues::remove(LinkId link) {
-    if (const auto member = members_.extract(link)) waiting_ -= member.mapped().waiting.size();
+    const auto member = members_.extract(link);
+    if (!member) return;
+    ZABD_ASSERT(waiting_ >= member.mapped().waiting.size());
+    waiting_ -= member.mapped().waiting.size();
 }
 
 void MemberQueues::clear() {
@@ -49,6 +53,7 @@ std::optional<LinkId> MemberQueues::next_link() const {
 }
 
 zab::PacketForCore MemberQueues::take_next() {
+    ZABD_ASSERT(waiting_ != 0);
     auto& waiting = members_.at(next_link().value()).waiting;
     auto request = std::move(waiting.front().request);
     waiting.pop_front();

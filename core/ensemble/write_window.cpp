@@ -1,5 +1,7 @@
 #include "core/ensemble/write_window.hpp"
 
+#include "base/assert.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -14,6 +16,7 @@ void WriteWindow::add(std::size_t bytes) {
 
 void WriteWindow::complete_oldest() {
     const auto cost = costs_.pop_front();
+    ZABD_ASSERT(bytes_ >= cost);
     bytes_ -= cost;
     completed_ += static_cast<double>(cost);
     withheld_ += static_cast<double>(cost) * fraction_withheld_;

@@ -1,5 +1,6 @@
 #include "core/inspect/tree_walk.hpp"
 
+#include "base/assert.hpp"
 #include "base/number.hpp"
 #include "znode/node.hpp"
 #include "znode/owner.hpp"
@@ -80,6 +81,7 @@ private:
     static std::uint64_t id_of(const Node& node) { return static_cast<std::uint64_t>(node.id); }
 
     void add_node() {
+        ZABD_ASSERT(node_ != &root_);
         skip_ = 0;
         bytes_ += add_(*node_);
     }
@@ -97,6 +99,7 @@ private:
                 return true;
             }
             skip_ = 0;
+            ZABD_ASSERT(node_->parent != kNoSlot);
             node_ = &tree_.at(node_->parent);
         }
         return false;
@@ -255,8 +258,9 @@ std::string shown_path(const WalkContext& context, std::string_view path) {
     if (!context.check_acls || !path.starts_with('/') || path == znode::kRootPath) return std::string(path);
     const auto& tree = context.state.tree;
     const auto existing = tree.existing_ancestor(path);
-    if (const auto* closed = highest_unreadable(context, *tree.find(existing)))
-        return hidden_below(tree.path_of(*closed));
+    const auto* ancestor = tree.find(existing);
+    ZABD_ASSERT(ancestor);
+    if (const auto* closed = highest_unreadable(context, *ancestor)) return hidden_below(tree.path_of(*closed));
     const auto gone = path.find('/', existing.size() + 1);
     return gone != std::string_view::npos ? hidden_below(path.substr(0, gone)) : std::string(path);
 }
@@ -269,6 +273,7 @@ NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, 
     auto entry = slots.lower_bound(from);
     for (; entry != slots.end() && found.looked_at < max; ++entry, ++found.looked_at) {
         const auto& node = tree.at(entry->second);
+        ZABD_ASSERT(node.id == entry->first.second);
         if (!test(node.name())) continue;
         if (const auto& parent = tree.at(node.parent); highest_unreadable(context, parent)) {
             found.hidden.push_back(tree.path_of(parent));
@@ -294,6 +299,7 @@ NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest te
         if (store.descendants(slot) == 0 || store.at(slot).id == NodeId::kNone) continue;
         ++found.looked_at;
         const auto& node = store.at(slot);
+        ZABD_ASSERT(node.first_child() != kNoSlot);
         const auto& first = tree.at(node.first_child());
         if (!fits(first) && !fits(tree.at(first.previous_sibling))) continue;
         if (highest_unreadable(context, node)) {
