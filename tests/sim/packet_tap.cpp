@@ -26,6 +26,12 @@ Bytes altered(const Bytes& bytes) {
     return Bytes::copy_of(content);
 }
 
+Bytes without_timelines(const Bytes& leader_info) {
+    auto info = wire::decode_leader_info(leader_info.view()).value();
+    info.timelines.clear();
+    return wire::encoded_info(info);
+}
+
 bool asks_for(const QuorumPacket& packet, OpCode op) {
     const auto request = wire::decode_request(packet.data.view());
     return request && request->op == op;
@@ -86,7 +92,8 @@ PacketTap::Passed PacketTap::pass(std::string_view bytes, Planted planted, Rando
 }
 
 void PacketTap::plant(QuorumPacket packet, Planted planted, Random& random, Passed& out) {
-    if (planted.bug < Bug::kProposalAltered) return plant_in_sync(std::move(packet), planted.bug, out);
+    if (planted.bug < Bug::kProposalAltered || planted.is(Bug::kTimelinesForgotten))
+        return plant_in_sync(std::move(packet), planted.bug, out);
     if (planted.bug < Bug::kRequestForwardedTwice || planted.is(Bug::kNewQuorumAssumed))
         return plant_in_broadcast(std::move(packet), planted.bug, random, out);
     plant_in_requests(std::move(packet), planted.bug, random, out);
@@ -102,6 +109,9 @@ void PacketTap::plant_in_sync(QuorumPacket packet, Bug bug, Passed& out) {
         case Bug::kSecretNotSpread:
             if (type == PacketType::kLeaderInfo)
                 packet.data = wire::encoded_info(wire::LeaderInfo{.secret = ClusterSecret{}});
+            break;
+        case Bug::kTimelinesForgotten:
+            if (type == PacketType::kLeaderInfo) packet.data = without_timelines(packet.data);
             break;
         case Bug::kDiffForAll:
             if (type == PacketType::kTrunc) packet.type = PacketType::kDiff;

@@ -83,7 +83,7 @@ enum class Bug : std::uint8_t {
     kMembersNotSaved,   // a restart goes back to those of zoo.cfg (ZOOKEEPER-2865, 2819)
     kDeadlockOnChange,  // of the links for elections (ZOOKEEPER-2080)
     // of mishandled data
-    kTimelinesForgotten,  // at each start, and in notifications
+    kTimelinesForgotten,  // at each start, in notifications and in LEADERINFO
     kArchiveIgnored,
     kCopyUnrecognised,
 };
