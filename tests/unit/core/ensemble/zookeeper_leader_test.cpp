@@ -3,6 +3,9 @@
 #include "tests/unit/core/server.hpp"
 #include "wire/packet_splitter.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace zabd::core::test {
 namespace {
 
@@ -13,22 +16,19 @@ using wire::PacketType;
 /// Server 1 of three, up to date under server 2, which the test plays. One client has a session.
 class UnderZooKeeper {
 public:
-    UnderZooKeeper() {
-        for (const auto& [from, state] :
-             {std::pair(2, wire::PeerState::kLeading), std::pair(3, wire::PeerState::kFollowing)}) {
-            const auto vote =
-                wire::encoded_notification({.state = state, .leader = 2, .zxid = 0, .round = 1, .epoch = 1});
-            server.step(ElectionFrame{ServerId(from), vote});
-        }
-        server.step(PeerOpened{kLeaderLink, true});
-        say(PacketType::kLeaderInfo, Zxid::of(1, 0), encoded_info(wire::LeaderInfo{}));
-        say(PacketType::kDiff, Zxid{});
-        say(PacketType::kNewLeader, Zxid::of(1, 0));
-        say(PacketType::kUpToDate, kZxidUnknown);
+    /// With a key in `first_leader`, server 2 is zabd.
+    explicit UnderZooKeeper(const wire::LeaderInfo& first_leader = {}) {
+        follow(2, 1, first_leader);
         client = server.connect();
         client.id = wire::decode_request(sent.back().data.view())->session;
         commit(0, Zxid::of(1, 1), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
         REQUIRE(server.connect_reply(client.connection));
+    }
+
+    /// Server 3, a ZooKeeper server, leads the next epoch.
+    void fail_over() {
+        server.step(PeerClosed{leader_link_});
+        follow(3, 2, {});
     }
 
     void propose(Xid xid, Zxid zxid, OpCode type, const std::string& body) {
@@ -43,17 +43,33 @@ public:
     std::vector<wire::QuorumPacket> sent;  // to the leader
 
 private:
-    static constexpr LinkId kLeaderLink{1};
-
     static Options options() {
         auto options = default_options();
         options.zab.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}});
         return options;
     }
+    void follow(int leader, Epoch epoch, const wire::LeaderInfo& info) {
+        const auto last = server.core().inspect().zxid_applied();
+        for (const int from : {2, 3}) {
+            const auto state = from == leader ? wire::PeerState::kLeading : wire::PeerState::kFollowing;
+            const auto vote = wire::encoded_notification({.state = state,
+                                                          .leader = leader,
+                                                          .zxid = static_cast<std::int64_t>(last.value),
+                                                          .round = epoch,
+                                                          .epoch = epoch});
+            server.step(ElectionFrame{ServerId(from), vote});
+        }
+        leader_link_ = LinkId{epoch};
+        server.step(PeerOpened{leader_link_, true});
+        say(PacketType::kLeaderInfo, start_of(epoch), encoded_info(info));
+        say(PacketType::kDiff, last);
+        say(PacketType::kNewLeader, start_of(epoch));
+        say(PacketType::kUpToDate, kZxidUnknown);
+    }
     void say(PacketType type, Zxid zxid, Bytes data = {}) {
         std::string bytes;
         wire::encode(bytes, wire::QuorumPacket{type, zxid, std::move(data)});
-        server.step(PeerBytes{kLeaderLink, bytes});
+        server.step(PeerBytes{leader_link_, bytes});
     }
     void listen(Output& output, const std::string& bytes) {
         const auto* send = std::get_if<SendToPeer>(&output);
@@ -61,6 +77,7 @@ private:
         while (auto packet = splitter_.next()) sent.push_back(std::move(*packet));
     }
 
+    LinkId leader_link_{};
     wire::PacketSplitter splitter_{1 << 20};
 
 public:
@@ -114,6 +131,9 @@ TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensem
         ask(OpCode::kMulti, wire::encoded(wire::MultiHeader{OpCode::kCreate, false, ErrorCode::kSystemError}) +
                                 wire::encoded(Server::create_request("/x", mode)) + wire::encoded(wire::kMultiEnd));
     }
+    SECTION("an operation of ClickHouse Keeper") {
+        ask(OpCode::kCreateIfNotExists, wire::encoded(Server::create_request("/x")));
+    }
     SECTION("a request that is cut short") {
         ask(GENERATE(OpCode::kCreate, OpCode::kSetData, OpCode::kMulti, OpCode::kReconfig), "ab");
     }
@@ -123,6 +143,22 @@ TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensem
     }
     CHECK(member.sent.empty());
     CHECK(member.server.next(member.client).header.error == ErrorCode::kMarshallingError);
+}
+
+// ZooKeeper records no attachments, so the member cannot tell whether the client has moved, and retries nothing for it.
+TEST_CASE("a write with a Keeper operation is not sent again to a new ZooKeeper leader", "[core][ensemble][keeper]") {
+    UnderZooKeeper member({.secret = ClusterSecret{1}, .mixed = true, .recorded = {1, 1}});
+    const auto writes_sent = [&] {
+        return std::ranges::count(std::exchange(member.sent, {}), PacketType::kRequest, &wire::QuorumPacket::type);
+    };
+    member.sent.clear();
+    member.server.ask(member.client, 1, OpCode::kCreateIfNotExists, Server::create_request("/keeper"));
+    REQUIRE(writes_sent() == 1);
+
+    member.fail_over();
+    REQUIRE(member.server.core().inspect().status().leader == ServerId{3});
+    CHECK(writes_sent() == 0);
+    CHECK(member.server.closed(member.client));
 }
 
 TEST_CASE("a session that its leader opens twice stays open", "[core][ensemble][mixed]") {
