@@ -133,13 +133,15 @@ TEST_CASE("clients that come again and again while the disk hangs are held back,
     auto options = default_options();
     options.outstanding_max = 10;
     Server server(options);
+    REQUIRE(server.connect().id != SessionId::kNone);  // the log takes records only once their timeline is on disk
+    const auto logged = server.log().size();
     server.set_disk_syncs(false);
     for (int n = 0; n < 100; ++n) {
         const auto session = server.connect();
         REQUIRE_FALSE(server.closed(session));
         server.disconnect(session.connection);
     }
-    CHECK(server.log().size() == 2 * options.outstanding_max);
+    CHECK(server.log().size() == logged + 2 * options.outstanding_max);
     const auto patient = server.connect();
     server.set_disk_syncs(true);
     CHECK(server.connect_reply(patient.connection).value().session != SessionId::kNone);

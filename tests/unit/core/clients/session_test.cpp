@@ -12,6 +12,8 @@ TEST_CASE("a new session is answered once its transaction is durable", "[core][s
     server.set_disk_syncs(false);
     const auto session = server.connect();
     CHECK(session.id == SessionId::kNone);  // no answer yet
+    server.sync_disk();                     // the timeline, which precedes the first record
+    CHECK(server.pending(session) == 0);
     server.sync_disk();
     const auto reply = server.connect_reply(session.connection);
     REQUIRE(reply);
@@ -141,6 +143,7 @@ TEST_CASE("Z-61: a closing session creates nothing that would stay", "[core][ses
     wire::ConnectRequest request;
     request.timeout_ms = 10'000;
     server.send_connect(id, request);
+    server.sync_disk();  // the timeline
     server.sync_disk();
     const auto reply = server.connect_reply(id);
     REQUIRE(reply);
