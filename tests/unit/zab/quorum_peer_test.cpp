@@ -23,7 +23,7 @@ std::string text(const Output& output) {
     return "other";
 }
 
-/// A server alone.
+/// A server alone. Its hard state is saved at once.
 class Script {
 public:
     explicit Script(Zxid applied = {}, Options options = {})
@@ -32,6 +32,9 @@ public:
     Lines step(const Input& input) {
         std::vector<Output> out;
         participant.step(Instant(Millis(0)), input, out);
+        for (std::size_t i = 0; i < out.size(); ++i)
+            if (std::holds_alternative<SaveHardState>(out[i]))
+                participant.step(Instant(Millis(0)), HardStateSaved{}, out);
         Lines lines;
         for (const auto& output : out)
             if (const auto line = text(output); line != "other") lines.push_back(line);

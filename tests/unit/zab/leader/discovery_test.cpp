@@ -15,7 +15,7 @@ TEST_CASE("the epoch is above those of a quorum, and a learner hears of it when 
     CHECK(bench.sent().empty());
     bench.finish_saves();
     bench.discovery.on_storage_progress(bench.now, bench.out);
-    CHECK(bench.sent() == Types{wire::PacketType::kLeaderInfo});
+    CHECK(bench.sent() == Types{wire::PacketType::kAlive, wire::PacketType::kLeaderInfo});
 
     const auto rejection =
         bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}, false, 8), bench.out);

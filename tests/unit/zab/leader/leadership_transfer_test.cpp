@@ -33,6 +33,7 @@ TEST_CASE("a follower with a higher priority takes over when it has kept up for 
     LeadershipTransfer transfer(bench.replica, bench.epoch, bench.learners);
     const auto wanted_after = [&](Millis time) {
         bench.wait(time);
+        follower.liveness().note_activity(bench.now);
         follower.measure_lag();
         return transfer.wanted_for_priority(bench.now, bench.lag, bench.out);
     };

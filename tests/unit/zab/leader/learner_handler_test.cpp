@@ -87,7 +87,7 @@ TEST_CASE("an early UPTODATE needs our epoch on disk and a voter that asks, and 
     CHECK(sent_to(voter) == Types{kPing});
     bench.finish_saves();
     CHECK(sent_to(observer) == Types{kPing});
-    CHECK(sent_to(voter) == Types{asks ? kUpToDate : kPing});
+    CHECK(sent_to(voter) == (asks ? Types{kAlive, kUpToDate} : Types{kPing}));
 }
 
 }  // namespace
