@@ -64,7 +64,9 @@ def test_a_script_that_others_can_write_is_refused_or_asked_for_also_in_a_take_o
     server = harness.zabd(tmp_path)
     with pytest.raises(harness.ServerFailed, match="(?s)exit code 2.*another user can change .*java.env.*--run-scripts"):
         server.start()
-    assert (check(server).returncode, check(server, "--run-scripts").returncode) == (2, 0)
+    assert check(server).returncode == 2
+    asked = check(server, "--run-scripts")
+    assert "runs no script as root" in asked.stderr if os.geteuid() == 0 else asked.returncode == 0
 
     server.launch("--run-scripts")
     server.await_in_log("listens on")
