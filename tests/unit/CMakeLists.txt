@@ -22,7 +22,6 @@ foreach(folder storage/backup storage znode core admin programs config server ne
         zabd_unit_test(${name} zabd_unit_${name})
     endif()
 endforeach()
-target_link_libraries(zabd_unit_config PRIVATE zabd_server)
 target_link_libraries(zabd_unit_net PRIVATE zabd_http)
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
 

@@ -66,7 +66,7 @@ TEST_CASE("the last report on a connection tells whether the peer has a plaintex
     Talkers talkers;
     talkers.connect(1, 2);
     for (const bool open : {true, false, true}) {
-        const wire::MemberReport report{.ids = {{ServerId{1}, ServerId{2}}}, .plaintext = open};
+        const wire::MemberReport report{.plaintext = open};
         REQUIRE_FALSE(talkers[2].on_frame(ServerId{1}, wire::report_trailer(report)));
         CHECK(talkers[2].plaintext_peers().contains(ServerId{1}) == open);
     }
