@@ -87,8 +87,8 @@ def test_the_old_process_goes_on_if_the_new_one_does_not_serve(alone: harness.Se
     writer.wait_for_progress()
     status = os.stat(alone.data_dir)
     with socket.socket(socket.AF_UNIX) as successor:    # one that ends with the clients in its hands
-        successor.connect(f"\0zabd-{status.st_dev}-{status.st_ino}")
-        assert successor.recv(1) == b"h"
+        successor.connect(f"\0zabd-with-http-{status.st_dev}-{status.st_ino}")
+        assert successor.recv(1) == b"w" and b"h" in iter(lambda: successor.recv(1), b"")      # HTTP ports, handover
     alone.await_in_log("this process goes on")
     writer.wait_for_progress()
     writer.stop()

@@ -371,7 +371,7 @@ def test_without_a_server_roots_check_runs_scripts_as_their_owner(somebodys):
 
 def name_of_socket(server):
     found = server.data_dir.stat()
-    return f"zabd-{found.st_dev}-{found.st_ino}"
+    return f"zabd-with-http-{found.st_dev}-{found.st_ino}"
 
 
 @needs_root
