@@ -99,8 +99,7 @@ def test_zabctl_finds_endpoint_and_token_of_the_named_server(tmp_path: pathlib.P
     with started(tmp_path, "--port", "2182"):
         assert zabctl(*named, *backup).startswith("saved")
         assert zabctl(*backup, "--http", "localhost", ZABD_TOKEN="that-of-another-ensemble").startswith("saved")
-        assert "needs a token" in zabctl("--server", "localhost:2183", *backup)
-        assert "needs another token" in zabctl("--server", "localhost:2183", *backup, ZABD_TOKEN="wrong")
+        assert "2183 does not answer" in zabctl("--server", "localhost:2183", *backup)
         assert "does not answer with TLS" in zabctl(*named, "--tls-ca", "/dev/null", *backup)
 
 

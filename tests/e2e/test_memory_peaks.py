@@ -176,7 +176,7 @@ def test_an_import_or_copy_that_cannot_fit_writes_nothing(tmp_path: pathlib.Path
 def test_an_import_at_the_edge_of_the_memory_is_whole_or_absent(tmp_path, data_bytes, own_acls):
     with admin_server(tmp_path, {"zabd.memoryMaxMiB": 96}) as server:
         free = int(re.search(r"Tree bytes free: (\d+)", harness.four_letter_word(server.port, "hlth"))[1])
-        lines = ({"path": f"/{n}", "data": "x" * data_bytes, **({"acl": [f"digest:{n:0200}:x:r"]} if own_acls else {})}
+        lines = ({"path": f"/{n}", "data": "x" * data_bytes, **({"acl": [f"digest:{n:0200}:y:r"]} if own_acls else {})}
                  for n in range(free // (data_bytes + (400 if own_acls else 110))))
         (tmp_path / "export").write_text("\n".join(map(json.dumps, [{"path": ""}, *lines])))
         done = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "import", "/a", "-f", tmp_path / "export",
