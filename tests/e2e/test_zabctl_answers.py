@@ -11,7 +11,7 @@ import pytest
 
 from waiting import SECONDS
 
-FAILED, USAGE, CANNOT_CONNECT = 1, 2, 3
+FAILED, USAGE, CANNOT_CONNECT, NOT_ALLOWED = 1, 2, 3, 9
 BODY = b'{"id": "0x7", "timeout_ms": 4000}'
 OK = b"HTTP/1.1 200 OK\r\n"
 
@@ -62,7 +62,8 @@ def test_a_body_is_read_however_it_is_framed(answer: bytes) -> None:
     (b"SSH-2.0-OpenSSH_9.2\r\n\r\n", CANNOT_CONNECT, "no HTTP response"),
     (OK + b"Content-Length: 99999999999\r\n\r\n" + BODY[:9], FAILED, "the response is incomplete"),
     (b"HTTP/1.1 502 Bad Gateway\r\n\r\n<html>", FAILED, "status 502"),
-], ids=["nothing", "another protocol", "cut off", "a proxy's error"])
+    (b"HTTP/1.1 401 Unauthorized\r\n\r\n", NOT_ALLOWED, "needs a token"),
+], ids=["nothing", "another protocol", "cut off", "a proxy's error", "no credentials"])
 def test_a_wrong_answer_is_explained(answer: bytes, code: int, message: str) -> None:
     result = session_from(answer)
     assert (result.returncode, message in result.stderr) == (code, True), result
