@@ -240,7 +240,11 @@ def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.P
         assert server.http("POST", undo, body={"to": "0x2", "unchanged_since": "0x2"}).status == 409
         assert server.http("POST", undo, body={"to": "0x2"}).json()["steps"] == 1
         create(server, "/b", "/c", "/d", data=bytes(900_000))
-        eventually(lambda: "set zabd.archive.directory" in server.http("GET", "/api/v1/past/a?at=0x2").text)
+
+        def is_gone_after_a_write() -> bool:        # the log also waits for the checkpoint of file copies
+            assert server.http("PUT", "/api/v1/raw/d", body=bytes(900_000)).status == 200
+            return "set zabd.archive.directory" in server.http("GET", "/api/v1/past/a?at=0x2").text
+        eventually(is_gone_after_a_write)
 
 
 def test_the_log_fills_the_gap_before_another_members_first_base(tmp_path: pathlib.Path) -> None:
