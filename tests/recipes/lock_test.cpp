@@ -563,7 +563,7 @@ TEST_CASE("the ancestors of a lock stay, unless they are to be containers", "[lo
         Lock tidy(client, "/orders/1/lock", {.container_parents = true});
         co_await usual.acquire();
         co_await tidy.acquire();
-        co_await until_children(client, "/kept/1/lock", 0);
+        co_await until_children(client, "/kept/1", 0);
         co_await until_children(client, "/", 1);
         co_await expect(got(client.exists("/kept/1")), true);
     });
