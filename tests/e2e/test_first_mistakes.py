@@ -31,7 +31,7 @@ def checked(directory, lines, **environment):
 
 @pytest.fixture
 def files(tmp_path, certificates):
-    """Writes one of each kind, as Notepad does. The comments would hide the rest of a file that is taken for one line."""
+    """Writes one of each kind, as Notepad does. A comment would hide the rest of a file that is read as one line."""
     texts = {"myid": "2\n", "dynamic": "# members\n" + MEMBERS, "token": f"{admin.OPERATOR}\n{admin.OPERATOR}2\n",
              "users": "# users\nann:secret\n", "key.pem": certificates.server.pem.read_text(), "password": "secret\n",
              "jaas": "// logins\n" + digest_section("Server", user_ben="secret"),
@@ -69,7 +69,8 @@ def test_a_file_that_would_be_misread_is_refused_by_name(tmp_path, files, name, 
 
 def test_a_password_in_latin_1_matches_beside_a_byte_order_mark_and_crlf(only_zabd, tmp_path):
     (tmp_path / "users").write_bytes(b"\xef\xbb\xbfann:p\xe4ss\r\n")
-    with harness.zabd(tmp_path, {"zabd.sasl.usersFile": tmp_path / "users", "sessionRequireClientSASLAuth": "true"}) as own:
+    keys = {"zabd.sasl.usersFile": tmp_path / "users", "sessionRequireClientSASLAuth": "true"}
+    with harness.zabd(tmp_path, keys) as own:
         for password, matches in [(b"p\xe4ss", True), (b"p\xf6ss", False)]:
             (tmp_path / "ann").write_bytes(b"\xef\xbb\xbfsasl-user=ann\r\nsasl-password=" + password + b"\r\n")
             assert (zabctl(own.address, "--config", tmp_path / "ann", "ls", "/")[0] == 0) == matches

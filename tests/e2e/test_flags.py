@@ -62,7 +62,8 @@ def test_a_script_that_others_can_write_is_refused_or_asked_for_also_in_a_take_o
     written(tmp_path / "java.env", IN_A_BRANCH.format(login=login))
     (tmp_path / "java.env").chmod(0o664)
     server = harness.zabd(tmp_path)
-    with pytest.raises(harness.ServerFailed, match="(?s)exit code 2.*another user can change .*java.env.*--run-scripts"):
+    with pytest.raises(harness.ServerFailed,
+                       match="(?s)exit code 2.*another user can change .*java.env.*--run-scripts"):
         server.start()
     assert check(server).returncode == 2
     asked = check(server, "--run-scripts")
@@ -113,8 +114,9 @@ def test_the_scripts_of_a_config_map_run(only_zabd, tmp_path):
         (volume / name).symlink_to(f"..data/{name}")
     volume.chmod(0o777)
     for mode, code, words in [("rw", 2, f"another user can change {volume}. "), ("ro", 0, "-Xmx7g")]:
-        done = subprocess.run(["unshare", "--mount", "sh", "-c", f'mount -o bind,{mode} "$1" "$1" && "$0" --check "$1/zoo.cfg"',
-                               harness.zabd_binary(), volume], capture_output=True, text=True, timeout=SECONDS)
+        script = f'mount -o bind,{mode} "$1" "$1" && "$0" --check "$1/zoo.cfg"'
+        done = subprocess.run(["unshare", "--mount", "sh", "-c", script, harness.zabd_binary(), volume],
+                              capture_output=True, text=True, timeout=SECONDS)
         assert done.returncode == code and words in done.stderr, done.stderr
 
 

@@ -166,7 +166,8 @@ def test_an_import_or_copy_that_cannot_fit_writes_nothing(tmp_path: pathlib.Path
             assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
         zabctl = (os.environ["ZABCTL_BINARY"], "--server", server.address)
         run(*zabctl, "export", "/a", "-o", tmp_path / "export")
-        for words in (["import", "/b", "-f", tmp_path / "export"], ["cp", "/a", "/b"], ["mv", "/a", "/b", "--in-parts"]):
+        for words in (["import", "/b", "-f", f"{tmp_path}/export"], ["cp", "/a", "/b"],
+                      ["mv", "/a", "/b", "--in-parts"]):
             assert "KiB left" in run(*zabctl, *words, code=1).stderr
             assert server.http("GET", "/api/v1/tree/b").status == 404
         run(*zabctl, "import", "/a", "-f", tmp_path / "export", "--existing", "skip")
