@@ -6,6 +6,7 @@
 #include "client/random_id.hpp"
 #include "client/request_description.hpp"
 #include "client/typed_call.hpp"
+#include "wire/contenders.hpp"
 #include "wire/disposable.hpp"
 #include "wire/hidden_digests.hpp"
 
@@ -73,7 +74,7 @@ public:
 
     void add_twin(const std::string& name, CreateMode mode) {
         twin_mode_ = mode;
-        twin_path_ = child(std::string(kTwinPrefix) + guid_ + name);
+        twin_path_ = child(std::string(wire::kTwinPrefix) + guid_ + name);
     }
 
     static asio::awaitable<Twins> run(ProtectedCreate self, std::string data) {
@@ -145,7 +146,7 @@ private:
         Twins found;
         for (const auto& name : children.names) {
             const auto path = child(name);
-            if (name.starts_with(std::string(kTwinPrefix) + guid_)) found.twin = path;
+            if (name.starts_with(std::string(wire::kTwinPrefix) + guid_)) found.twin = path;
             if (!name.starts_with(guid_)) continue;
             auto [failed, stat] =
                 co_await send_request<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));

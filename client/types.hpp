@@ -98,9 +98,6 @@ struct Created {
     Stat stat;
 };
 
-/// What the name of a twin begins with. The unique prefix of its node's name follows.
-inline constexpr std::string_view kTwinPrefix = "twin";
-
 /// Two nodes that one transaction has created.
 struct Twins {
     Created node;

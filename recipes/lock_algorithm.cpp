@@ -15,6 +15,7 @@ namespace asio = boost::asio;
 using client::CreateMode;
 using client::Errc;
 using client::Handle;
+using wire::Contender;
 
 namespace {
 
@@ -34,7 +35,7 @@ asio::awaitable<bool> path_undoes_acl(Handle client, std::string path, client::A
 
 asio::awaitable<std::vector<Contender>> in_queue_order(Handle client, std::string path,
                                                        std::vector<std::string> names) {
-    auto contenders = parse_contenders(names);
+    auto contenders = wire::parse_contenders(names);
     if (numbers_tell_order(contenders)) co_return contenders;
     std::vector<Contender> present;
     for (auto& contender : contenders) {

@@ -5,6 +5,7 @@
 
 #include "recipes/lock_queue.hpp"
 #include "recipes/waiting.hpp"
+#include "wire/contenders.hpp"
 
 #include <functional>
 #include <string>
@@ -13,9 +14,9 @@
 namespace zabd::recipes {
 
 /// The contenders among these children of `path`, or among all, in the order of the queue.
-boost::asio::awaitable<std::vector<Contender>> in_queue_order(client::Handle client, std::string path,
-                                                              std::vector<std::string> names);
-boost::asio::awaitable<std::vector<Contender>> read_contenders(client::Handle client, std::string path);
+boost::asio::awaitable<std::vector<wire::Contender>> in_queue_order(client::Handle client, std::string path,
+                                                                    std::vector<std::string> names);
+boost::asio::awaitable<std::vector<wire::Contender>> read_contenders(client::Handle client, std::string path);
 
 enum class Ancestors : std::uint8_t { kAsInOptions, kDisposable };
 

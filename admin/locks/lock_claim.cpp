@@ -46,7 +46,7 @@ asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner
         std::erase(names, contender.twin);
     }
     for (const auto& name : names) {
-        if (!recipes::is_twin(name)) continue;
+        if (!wire::is_twin(name)) continue;
         const auto orphan = fmt::format("{}/{}", path, name);
         const auto [error] = co_await owner.remove(orphan, kAsValue);
         throw_unless_raced(error);
@@ -100,7 +100,7 @@ asio::awaitable<std::string> create_contender(client::Handle owner, std::string 
     client::Multi creation;
     creation.create(contender, options.identifier,
                     recipes::with_acl(options.acl, client::CreateMode::kEphemeralSequential));
-    creation.create(name(client::kTwinPrefix, recipes::new_twin_name(purpose)), options.identifier,
+    creation.create(name(wire::kTwinPrefix, recipes::new_twin_name(purpose)), options.identifier,
                     recipes::with_acl(options.acl, client::CreateMode::kEphemeral));
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
@@ -170,12 +170,12 @@ asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Work
         const auto queue = co_await recipes::read_contenders(owner, path);
         if (own.empty()) {  // a caller that names no worker may mean the one that holds
             const auto all = co_await own_contenders(owner, path);
-            const bool holds = !all.empty() && recipes::place_of(queue, znode::base_name(all.front().contender)) == 0U;
+            const bool holds = !all.empty() && wire::place_of(queue, znode::base_name(all.front().contender)) == 0U;
             co_return holds ? WaitEnded::kHolds : outcome;
         }
-        const auto index = recipes::place_of(queue, znode::base_name(own.back().contender));
+        const auto index = wire::place_of(queue, znode::base_name(own.back().contender));
         if (!index) continue;
-        const auto* blocker = recipes::blocker_of(queue, *index);
+        const auto* blocker = wire::blocker_of(queue, *index);
         if (blocker == nullptr) co_return WaitEnded::kHolds;
         outcome = WaitEnded::kYes;
         client::Multi removal;

@@ -1,7 +1,7 @@
 #include "admin/locks/lock_layouts.hpp"
 
-#include "recipes/contenders.hpp"
 #include "recipes/queue_entries.hpp"
+#include "wire/contenders.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,10 +15,10 @@
 namespace zabd::admin {
 namespace {
 
-using recipes::Contender;
-using recipes::Dialect;
 using recipes::QueueForm;
-using recipes::Share;
+using wire::Contender;
+using wire::Dialect;
+using wire::Share;
 using Limits = std::map<std::string, std::size_t>;
 
 constexpr std::string_view kReady = "ready";          // node that marks a double barrier as open
@@ -109,19 +109,19 @@ std::vector<Contender> sorted_contenders(const std::vector<LockNode>& nodes,
                                          const std::vector<std::string>& twins = {}) {
     auto names = twins;
     for (const auto& node : nodes) names.emplace_back(base_of(node.path));
-    auto contenders = recipes::parse_contenders(names);
-    if (recipes::numbers_tell_order(contenders)) return contenders;
+    auto contenders = wire::parse_contenders(names);
+    if (wire::numbers_tell_order(contenders)) return contenders;
     std::unordered_map<std::string_view, Zxid> czxids;
     for (const auto& node : nodes) czxids.emplace(base_of(node.path), node.czxid);
     for (auto& contender : contenders) contender.czxid = czxids.at(contender.name);
-    recipes::order_by_czxid(contenders);
+    wire::order_by_czxid(contenders);
     return contenders;
 }
 
 /// In Curator, the owner of a write lock can also acquire the read lock. That contender has the write lock's number and
 /// does not wait for it.
 bool holds(const std::vector<Contender>& line, std::size_t place) {
-    const auto* blocker = recipes::blocker_of(line, place);
+    const auto* blocker = wire::blocker_of(line, place);
     if (blocker == nullptr) return true;
     const bool under_it = line[place].share == Share::kShared && blocker->number == line[place].number;
     return under_it && blocker == &line.front();
@@ -164,7 +164,7 @@ LockView lock_view_of(std::string path, const std::vector<LockNode>& nodes, cons
 std::vector<LockView> lock_views_of(const std::string& path, const Siblings& family) {
     const auto& nodes = family.contenders;
     auto line = sorted_contenders(nodes, family.twins);
-    if (!recipes::mixes_blind_dialects(line)) return {lock_view_of(path, nodes, line)};
+    if (!wire::mixes_blind_dialects(line)) return {lock_view_of(path, nodes, line)};
     const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
     std::vector<Contender> others;
     std::ranges::remove_copy_if(line, std::back_inserter(others), kazoo);
@@ -244,12 +244,12 @@ bool is_id(std::string_view name) {
 
 bool is_persistent_recipe_name(std::string_view name) {
     if (name.empty() || name.back() < '0' || name.back() > '9') return false;  // quick, for most of the tree
-    if (const auto contender = recipes::parse_contender(name)) return is_unmistakable(name, *contender);
+    if (const auto contender = wire::parse_contender(name)) return is_unmistakable(name, *contender);
     return is_lease(name) || is_kazoo_entry(name) || queue_form_of(name);
 }
 
 bool is_recipe_name(std::string_view name) {
-    return is_id(name) || is_member(name) || recipes::parse_contender(name) || recipes::is_twin(name) ||
+    return is_id(name) || is_member(name) || wire::parse_contender(name) || wire::is_twin(name) ||
            is_persistent_recipe_name(name);
 }
 
@@ -303,9 +303,9 @@ void LockFinder::add(LockNode node) {
     if (!impl.seen.insert(node.path).second) return;
     const auto name = base_of(node.path);
     const bool ephemeral = node.session != SessionId::kNone;
-    if (const auto contender = recipes::parse_contender(name)) {
+    if (const auto contender = wire::parse_contender(name)) {
         if (ephemeral || is_unmistakable(name, *contender)) impl.family_of(node).contenders.push_back(std::move(node));
-    } else if (recipes::is_twin(name)) {
+    } else if (wire::is_twin(name)) {
         impl.family_of(node).twins.emplace_back(name);
     } else if (is_lease(name)) {
         impl.family_of(node).leases.push_back(std::move(node));

@@ -6,6 +6,7 @@
 #include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
+#include "wire/contenders.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
@@ -65,8 +66,8 @@ asio::awaitable<std::vector<std::unique_ptr<Contestant>>> make_contestants(const
 /// A twin whose node is gone counts too.
 asio::awaitable<std::size_t> queue_length(Client& client) {
     const auto [error, children] = co_await client.children("/lock", {}, as_value);
-    const auto has_twin = [](const Contender& contender) { return !contender.twin.empty(); };
-    co_return children.names.size() - std::ranges::count_if(parse_contenders(children.names), has_twin);
+    const auto has_twin = [](const wire::Contender& contender) { return !contender.twin.empty(); };
+    co_return children.names.size() - std::ranges::count_if(wire::parse_contenders(children.names), has_twin);
 }
 
 asio::awaitable<void> await_queue_length(Client& client, std::size_t length) {
@@ -425,7 +426,7 @@ TEST_CASE("a grant is lost with either of its two nodes, and the other one goes"
         Lock lock(client, "/lock");
         const auto grant = co_await lock.acquire();
         const auto children = co_await client.children("/lock");
-        const auto contender = parse_contenders(children.names).at(0);
+        const auto contender = wire::parse_contenders(children.names).at(0);
         const auto deleted = "/lock/" + (of_twin ? contender.twin : contender.name);
         co_await client.remove(deleted);
         co_await eventually([&] { return grant.state() == GrantState::kLost; });
@@ -518,7 +519,7 @@ TEST_CASE("a twin makes way for the contenders of kazoo and Go that are ahead of
         client.drop_connection();
         co_await until_idle(client);
         const auto children = co_await client.children("/lock");
-        const auto own = parse_contenders(children.names).at(1);
+        const auto own = wire::parse_contenders(children.names).at(1);
         CHECK(own.number == 1);
         CHECK((kazoo ? own.twin.ends_with("__lock__0000000001") : own.twin.empty()));
         co_await client.remove(ahead.path);
