@@ -21,6 +21,7 @@ std::string_view name_of(znode::WatchKind kind) {
         case znode::WatchKind::kChild: return "child";
         case znode::WatchKind::kPersistent: return "persistent";
         case znode::WatchKind::kPersistentRecursive: return "recursive";
+        case znode::WatchKind::kLock: return "lock";
     }
     return "data";
 }

@@ -1,23 +1,18 @@
 #include "wire/contenders.hpp"
 
-#include "base/assert.hpp"
 #include "base/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <limits>
-#include <map>
 #include <span>
-#include <tuple>
-#include <utility>
 
 namespace zabd::wire {
 
 namespace {
 
-constexpr std::size_t kNumberDigits = 10;  // at least; the server pads with zeros to this width, sign included
 constexpr std::string_view kProtected = "_c_";
-constexpr std::size_t kGuidBytes = 40;  // "_c_<uuid>-"
+constexpr std::string_view kLeaseBase = "lease-";
+constexpr std::string_view kLimitMark = "-of";
 
 struct Base {
     std::string_view text;
@@ -93,74 +88,26 @@ std::optional<Contender> parse_contender(std::string_view name) {
 }
 
 bool is_twin(std::string_view name) {
-    if (!name.starts_with(kTwinPrefix) || name.size() < kTwinPrefix.size() + kGuidBytes) return false;
+    if (!name.starts_with(kTwinPrefix) || name.size() < kTwinPrefix.size() + kUniquePrefixBytes) return false;
     name.remove_prefix(kTwinPrefix.size());
-    return name.starts_with(kProtected) && parse_base(name.substr(kGuidBytes), Dialect::kKazoo, kKazooBases);
+    return name.starts_with(kProtected) && parse_base(name.substr(kUniquePrefixBytes), Dialect::kKazoo, kKazooBases);
 }
 
-std::vector<Contender> parse_contenders(const std::vector<std::string>& children) {
-    std::vector<Contender> contenders;
-    std::map<std::string_view, std::string_view> twins;  // by guid
-    for (const std::string_view child : children) {
-        if (is_twin(child)) {
-            twins.emplace(child.substr(kTwinPrefix.size(), kGuidBytes), child);
-        } else if (auto contender = parse_contender(child)) {
-            contenders.push_back(*std::move(contender));
-        }
+std::optional<Contender> parse_lease(std::string_view name) {
+    const auto base = name.rfind(kLeaseBase);
+    const auto number =
+        base == std::string_view::npos ? std::nullopt : parse_sequence(name.substr(base + kLeaseBase.size()));
+    if (!number) return std::nullopt;
+    Contender lease{.name = std::string(name), .dialect = Dialect::kCurator, .share = Share::kLease, .number = *number};
+    if (const auto mark = name.rfind(kLimitMark, base); mark != std::string_view::npos) {
+        auto limit = name.substr(mark + kLimitMark.size());
+        lease.limit = take_number_before<std::size_t>('-', limit, 10);
     }
-    for (auto& contender : contenders) {
-        const auto twin = twins.find(std::string_view(contender.name).substr(0, kGuidBytes));
-        if (twin != twins.end()) contender.twin = twin->second;
-    }
-    // The name is compared too, so that the order does not depend on the order of `children`.
-    std::ranges::sort(contenders, {}, [](const Contender& c) { return std::tie(c.number, c.share, c.name); });
-    return contenders;
+    return lease;
 }
 
-bool numbers_tell_order(const std::vector<Contender>& contenders) {
-    const auto unordered = [](const Contender& a, const Contender& b) {
-        return a.number == b.number && (a.share == b.share || a.number == std::numeric_limits<std::int32_t>::max());
-    };
-    return std::ranges::none_of(contenders, [](const Contender& c) { return c.number < 0; }) &&
-           std::ranges::adjacent_find(contenders, unordered) == contenders.end();
-}
-
-void order_by_czxid(std::vector<Contender>& contenders) { std::ranges::sort(contenders, {}, &Contender::czxid); }
-
-bool mixes_blind_dialects(const std::vector<Contender>& contenders) {
-    const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
-    const auto curator = [](const Contender& c) {
-        return (c.dialect == Dialect::kCurator || c.dialect == Dialect::kGoZk) && c.twin.empty();
-    };
-    return std::ranges::any_of(contenders, kazoo) && std::ranges::any_of(contenders, curator);
-}
-
-std::optional<std::size_t> place_of(const std::vector<Contender>& ordered, std::string_view name) {
-    const auto found = std::ranges::find(ordered, name, &Contender::name);
-    if (found == ordered.end()) return std::nullopt;
-    return static_cast<std::size_t>(found - ordered.begin());
-}
-
-const Contender* blocker_of(const std::vector<Contender>& ordered, std::size_t place) {
-    ZABD_ASSERT(place < ordered.size());
-    const bool shares = ordered[place].share == Share::kShared;
-    for (auto i = place; i-- > 0;) {
-        if (!shares || ordered[i].share == Share::kExclusive) return &ordered[i];
-    }
-    return nullptr;
-}
-
-std::string fitting_twin(const std::vector<Contender>& ordered, std::size_t place) {
-    ZABD_ASSERT(place < ordered.size());
-    const auto& own = ordered[place];
-    if (!own.twin.ends_with(kFirstPlace)) return own.twin;
-    const auto ahead = std::span(ordered).first(place);
-    const auto numbered = [](const Contender& c) {
-        return c.dialect == Dialect::kKazoo || (!c.twin.empty() && !c.twin.ends_with(kFirstPlace));
-    };
-    if (std::ranges::count(ahead, Dialect::kGoZk, &Contender::dialect) > 0) return {};
-    if (std::ranges::none_of(ahead, numbered)) return own.twin;
-    return own.twin.substr(0, own.twin.size() - kFirstPlace.size()) + own.name.substr(own.name.size() - kNumberDigits);
+std::string lease_base(std::size_t limit) {
+    return std::string(kLimitMark.substr(1)).append(std::to_string(limit)).append("-").append(kLeaseBase);
 }
 
 }  // namespace zabd::wire

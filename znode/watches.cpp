@@ -19,7 +19,8 @@ constexpr std::uint8_t kData = bit(WatchKind::kData);
 constexpr std::uint8_t kChild = bit(WatchKind::kChild);
 constexpr std::uint8_t kPersistent = bit(WatchKind::kPersistent);
 constexpr std::uint8_t kRecursive = bit(WatchKind::kPersistentRecursive);
-constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive;
+constexpr std::uint8_t kLock = bit(WatchKind::kLock);
+constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive | kLock;
 constexpr std::uint8_t kChildTable = kChild | kPersistent;
 constexpr std::uint8_t kAll = kDataTable | kChildTable;
 
@@ -99,6 +100,12 @@ void Watches::fire(EventType type, std::string_view path, Fired& fired) {
     if (type == EventType::kNodeChildrenChanged) return;
     recursive_.for_each_covering(
         path, [&](std::string_view, Slot slot) { add_group(slot, WatchKind::kPersistentRecursive, fired); });
+}
+
+void Watches::fire_lock(std::string_view path, Fired& fired) {
+    fired.once.clear();
+    fired.groups.clear();
+    if (const auto slot = slot_of(path); slot != kNoSlot) fire_once(slot, kLock, fired.once);
 }
 
 void Watches::fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified) {
@@ -251,7 +258,7 @@ void Watches::for_each_of(ConnectionId connection, std::size_t from, std::size_t
         const auto& path = paths_[slots[i]];
         const auto watcher = position(path.watchers, connection);
         std::vector<WatchKind> kinds;
-        for (const auto kind : {kData, kChild, kPersistent, kPersistentRecursive})
+        for (const auto kind : {kData, kChild, kPersistent, kPersistentRecursive, WatchKind::kLock})
             if ((watcher->kinds & bit(kind)) != 0) kinds.push_back(kind);
         visit(path.text, kinds);
     }

@@ -2,7 +2,8 @@
 //
 // Standard watches are in one of two tables, data (getData, exists) or child (getChildren), and fire once. Persistent
 // watches are in both tables. Persistent recursive watches see the path and all below it, but never
-// kNodeChildrenChanged. One path can have watches of several kinds.
+// kNodeChildrenChanged. A lock watch is in the data table, and fires once, but not for a change of its node
+// (wire/place_request.hpp). One path can have watches of several kinds.
 //
 // Order     The watchers of a path are in ascending order of connections: the same inputs give the same output.
 // Bounds    The caller limits the number of watches, and removes those of a connection that has gone.
@@ -33,7 +34,7 @@
 
 namespace zabd::znode {
 
-enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRecursive };
+enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRecursive, kLock };
 
 /// Running counts of the entries in a table of paths, for a few chosen subtrees. Limits of tenants need them.
 ///
@@ -108,6 +109,8 @@ public:
     };
     /// Clears `fired` first.
     void fire(wire::EventType type, std::string_view path, Fired& fired);
+    /// The same for the lock watches of a path.
+    void fire_lock(std::string_view path, Fired& fired);
     void for_each_in(WatcherGroup group, const std::function<void(ConnectionId)>& visit) const;
     /// Changes whenever a persistent watch comes or goes.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
@@ -155,7 +158,7 @@ private:
     struct Path {
         std::string text;
         std::vector<Watcher> watchers;           // empty: the slot is free
-        std::array<std::uint32_t, 4> by_kind{};  // how many watchers have each WatchKind
+        std::array<std::uint32_t, 5> by_kind{};  // how many watchers have each WatchKind
         std::uint32_t tombstones = 0;            // among `watchers`
         Slot next_free = kNoSlot;
 

@@ -1,7 +1,7 @@
 #include "admin/locks/lock_layouts.hpp"
 
 #include "recipes/queue_entries.hpp"
-#include "wire/contenders.hpp"
+#include "wire/contender_queue.hpp"
 
 #include <algorithm>
 #include <array>
@@ -104,27 +104,21 @@ std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
 
 // --- locks -----------------------------------------------------------------------------------------------------------
 
-/// The contenders in the order of the queue.
-std::vector<Contender> sorted_contenders(const std::vector<LockNode>& nodes,
-                                         const std::vector<std::string>& twins = {}) {
-    auto names = twins;
-    for (const auto& node : nodes) names.emplace_back(base_of(node.path));
-    auto contenders = wire::parse_contenders(names);
-    if (wire::numbers_tell_order(contenders)) return contenders;
-    std::unordered_map<std::string_view, Zxid> czxids;
-    for (const auto& node : nodes) czxids.emplace(base_of(node.path), node.czxid);
-    for (auto& contender : contenders) contender.czxid = czxids.at(contender.name);
-    wire::order_by_czxid(contenders);
-    return contenders;
+wire::ContenderQueue queue_of(const std::vector<LockNode>& nodes, const std::vector<std::string>& twins = {}) {
+    wire::ContenderQueue queue(twins);
+    for (const auto& node : nodes) queue.add(base_of(node.path));
+    if (queue.numbers_tell_order()) return queue;
+    const auto named = by_name(nodes);
+    queue.order_by_czxid([&](const std::string& name) { return named.at(name)->czxid; });
+    return queue;
 }
 
 /// In Curator, the owner of a write lock can also acquire the read lock. That contender has the write lock's number and
 /// does not wait for it.
-bool holds(const std::vector<Contender>& line, std::size_t place) {
-    const auto* blocker = wire::blocker_of(line, place);
-    if (blocker == nullptr) return true;
-    const bool under_it = line[place].share == Share::kShared && blocker->number == line[place].number;
-    return under_it && blocker == &line.front();
+bool holds(const wire::ContenderQueue& queue, const Contender& contender, const Contender& first) {
+    const auto blocker = queue.place_of(contender.name).blocker;
+    return blocker.empty() ||
+           (blocker == first.name && contender.share == Share::kShared && contender.number == first.number);
 }
 
 bool any_name_has(const std::vector<Contender>& line, std::string_view base) {
@@ -147,15 +141,16 @@ std::string_view layout_of(const std::vector<Contender>& line) {
     }
 }
 
-LockView lock_view_of(std::string path, const std::vector<LockNode>& nodes, const std::vector<Contender>& line) {
+LockView lock_view_of(std::string path, const std::vector<LockNode>& nodes, const wire::ContenderQueue& queue) {
+    const auto line = queue.contenders();
     LockView view{
         .path = std::move(path), .kind = kind_of(line), .layout = layout_of(line), .holders = {}, .waiting = {}};
     const auto named = by_name(nodes);
-    for (std::size_t place = 0; place < line.size(); ++place) {
-        LockEntry entry{*named.at(line[place].name), LockEntry::Mode::kNone};
+    for (const auto& contender : line) {
+        LockEntry entry{*named.at(contender.name), LockEntry::Mode::kNone};
         if (view.kind == LockKind::kReadWriteLock)
-            entry.mode = line[place].share == Share::kShared ? LockEntry::Mode::kRead : LockEntry::Mode::kWrite;
-        (holds(line, place) ? view.holders : view.waiting).push_back(std::move(entry));
+            entry.mode = contender.share == Share::kShared ? LockEntry::Mode::kRead : LockEntry::Mode::kWrite;
+        (holds(queue, contender, line.front()) ? view.holders : view.waiting).push_back(std::move(entry));
     }
     return view;
 }
@@ -163,13 +158,15 @@ LockView lock_view_of(std::string path, const std::vector<LockNode>& nodes, cons
 /// Contenders that do not see each other are in separate queues.
 std::vector<LockView> lock_views_of(const std::string& path, const Siblings& family) {
     const auto& nodes = family.contenders;
-    auto line = sorted_contenders(nodes, family.twins);
-    if (!wire::mixes_blind_dialects(line)) return {lock_view_of(path, nodes, line)};
-    const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
-    std::vector<Contender> others;
-    std::ranges::remove_copy_if(line, std::back_inserter(others), kazoo);
-    std::erase_if(line, [&](const Contender& c) { return !kazoo(c); });
-    return {lock_view_of(path, nodes, others), lock_view_of(path, nodes, line)};
+    const auto queue = queue_of(nodes, family.twins);
+    if (!queue.mixes_blind_dialects()) return {lock_view_of(path, nodes, queue)};
+    const auto is_kazoo = [](const LockNode& node) {
+        return wire::parse_contender(base_of(node.path))->dialect == Dialect::kKazoo;
+    };
+    std::vector<LockNode> of_kazoo;
+    std::vector<LockNode> others;
+    std::ranges::partition_copy(nodes, std::back_inserter(of_kazoo), std::back_inserter(others), is_kazoo);
+    return {lock_view_of(path, others, queue_of(others)), lock_view_of(path, of_kazoo, queue_of(of_kazoo))};
 }
 
 // --- semaphores ------------------------------------------------------------------------------------------------------
@@ -182,7 +179,7 @@ LockView semaphore_of(std::string path, std::string_view layout, std::vector<Loc
         .path = std::move(path), .kind = LockKind::kSemaphore, .layout = layout, .holders = {}, .waiting = {}};
     std::ranges::sort(leases, older);
     const auto named = by_name(queue);
-    const auto line = sorted_contenders(queue);
+    const auto line = queue_of(queue).contenders();
     for (const auto& contender : line) view.waiting.push_back({*named.at(contender.name), LockEntry::Mode::kNone});
     if (!view.waiting.empty() && !leases.empty() && view.waiting.front().node.session != SessionId::kNone) {
         const auto& first = view.waiting.front().node;

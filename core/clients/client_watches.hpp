@@ -48,9 +48,10 @@ public:
     /// The client with the most watches, if over_budget(); else nullptr.
     [[nodiscard]] Client* eviction_candidate(ClientMap& clients) const;
 
-private:
+    /// The memory that all watches may take now.
     [[nodiscard]] std::uint64_t bytes_max() const;
 
+private:
     CoreContext core_;
     znode::Watches& table_;
     Tenants& tenants_;

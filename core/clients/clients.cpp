@@ -22,8 +22,9 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       loads_(core),
       tenants_(core, connections_.all(), watch_table_),
       watches_(core, watch_table_, tenants_),
+      lock_queues_(core, watches_),
       replay_buffer_(core.options.event_history_bytes_max, core.zxid_applied()),
-      reader_(core, watches_, replay_buffer_, loads_, replies_),
+      reader_(core, watches_, lock_queues_, replay_buffer_, loads_, replies_),
       lookups_(core, tenants_, loads_, replies_),
       availability_(core, role),
       authentication_(core, replies_, audit_),
@@ -160,6 +161,7 @@ void Clients::on(const ClientOpened& opened, Outputs&) {
     auto& client = connections_.add(opened.connection);
     client.attached_at = core_.zxid_applied();
     client.identities.assign(opened.identities.begin(), opened.identities.end());
+    client.is_local = !opened.identities.empty();
     if (client.identities.empty()) client.identities.push_back({"ip", std::string(opened.address)});
     client.status.connection = opened.connection;
     client.status.address = opened.address;
@@ -212,6 +214,8 @@ void Clients::on(const SendBuffersFull& buffers, Outputs&) {
 void Clients::on(const HotRestarting& restart, Outputs&) {
     admission_.set_hot_restarting(restart.now);
     replies_.set_hot_restarting(restart.now);
+    lock_queues_.set_hot_restarting(restart.now);
+    queue_lock_events(core_.zxid_applied());
     for (auto& [id, client] : connections_.all()) wake_if_waiting(client);
 }
 
@@ -276,6 +280,8 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
+    lock_queues_.applied(applied);
+    if (lock_queues_.has_events()) queue_lock_events(applied.before);
     if (std::ranges::count(core_.machine().changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         tenants_.reload_rules(out);
     if (applied.complete) {
@@ -287,9 +293,16 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     audit_.own(applied, {.ours = connected, .leads = role_.leads()}, out);
 }
 
+void Clients::queue_lock_events(Zxid before) {
+    if (!core_.machine().is_consistent()) return;  // the last slice of the transaction comes back here
+    for (auto* client : replies_.queue_events(lock_queues_.take_events(), before)) scheduler_.wake(*client);
+}
+
 void Clients::state_replaced(Outputs& out) {
     replay_buffer_.skip_to(core_.zxid_applied());
     replies_.seal_events();
+    lock_queues_.drop_all();
+    queue_lock_events(core_.zxid_applied());
     tenants_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
     handshakes_.state_replaced(out);
 }
@@ -321,6 +334,7 @@ std::size_t Clients::write_bytes() const {
 }
 
 Unfinished Clients::unfinished() const {
+    if (lock_queues_.has_events()) return Unfinished::kRequests;
     if (outstanding() == 0 && replies_.events().empty()) return Unfinished::kNothing;
     const bool only_held =
         order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && role_.available();
@@ -345,6 +359,7 @@ void Clients::check_invariants() const {
     ZABD_ASSERT(queued == outstanding());
     ZABD_ASSERT(!availability_.read_only().active() || !role_.serving());
     connections_.check_invariants();
+    lock_queues_.check_invariants(watch_table_, connections_.all());
 }
 
 }  // namespace zabd::core

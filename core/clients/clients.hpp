@@ -23,6 +23,7 @@
 #include "core/clients/connection_table.hpp"
 #include "core/clients/dispatcher.hpp"
 #include "core/clients/handshakes.hpp"
+#include "core/clients/lock_queues.hpp"
 #include "core/clients/lookups.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
@@ -118,6 +119,7 @@ private:
     /// True: the client wants another turn.
     [[nodiscard]] bool serve_client(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
+    void queue_lock_events(Zxid before);
     /// The client is alive, although none of its requests is executed.
     void keep_alive(Client& client, Outputs& out);
     void keep_paused_alive(Outputs& out);
@@ -138,6 +140,7 @@ private:
     Loads loads_;
     Tenants tenants_;
     ClientWatches watches_;
+    LockQueues lock_queues_;
     znode::EventReplayBuffer replay_buffer_;
     Reader reader_;
     Lookups lookups_;

@@ -1,6 +1,7 @@
 #include "core/clients/event_queues.hpp"
 
 #include "base/assert.hpp"
+#include "wire/place_request.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <algorithm>
@@ -21,23 +22,36 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
     if (std::exchange(revision_, watches_.revision()) != watches_.revision()) seal();
     for (const auto& trigger : core_.machine().changes().triggers) {
         watches_.fire(trigger.type, trigger.path, fired_);
-        if (fired_.once.empty() && fired_.groups.empty()) continue;
-        add_event(applied, trigger);
-        auto watchers = fired_.once.size();
-        if (watchers != 0) {
-            const auto link = add_link();
-            for (const auto connection : fired_.once) push_list(connection, link);
-        }
-        for (const auto group : fired_.groups) watchers += notify_group(group);
-        core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
+        if (!fired_.once.empty() || !fired_.groups.empty()) notify(trigger, applied.before, applied.header.zxid);
     }
     return begun_;
 }
 
-void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigger) {
+const std::vector<Client*>& EventQueues::add(const std::vector<LockEvent>& events, Zxid before) {
+    begun_.clear();
+    for (const auto& [type, path] : events) {
+        watches_.fire_lock(path, fired_);
+        if (!fired_.once.empty()) notify({type, path}, before, core_.zxid_applied());
+    }
+    return begun_;
+}
+
+void EventQueues::notify(const znode::Trigger& trigger, Zxid before, Zxid zxid) {
+    add_event(trigger, before, zxid);
+    auto watchers = fired_.once.size();
+    if (watchers != 0) {
+        const auto link = add_link();
+        for (const auto connection : fired_.once) push_list(connection, link);
+    }
+    for (const auto group : fired_.groups) watchers += notify_group(group);
+    const auto counted = wire::is_lock_event(trigger.type) ? wire::EventType::kNodeDeleted : trigger.type;
+    core_.status.counters.watches_fired.at(static_cast<std::size_t>(counted) - 1).add(watchers);
+}
+
+void EventQueues::add_event(const znode::Trigger& trigger, Zxid before, Zxid zxid) {
     if (open_ && open_->frames.size() >= core_.options.send_buffer_bytes / 16) seal();
     if (!open_) {
-        open_ = std::make_shared<Fanout>(Fanout{.before = applied.before, .since = core_.now.monotonic});
+        open_ = std::make_shared<Fanout>(Fanout{.before = before, .since = core_.now.monotonic});
         count(sizeof(Fanout));
     }
     const wire::AclList* acl = nullptr;
@@ -48,7 +62,7 @@ void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigge
         if (fresh) count(znode::AclTable::memory_bytes_of(*acl));
     }
     wire::FrameWriter writer(open_->frames);
-    const auto size = write_event(trigger.type, trigger.path, applied.header.zxid, writer);
+    const auto size = write_event(trigger.type, trigger.path, zxid, writer);
     open_->events.push_back({writer.begin(), size, acl});
     count(size + sizeof(Fanout::Event));
 }

@@ -13,6 +13,7 @@
 
 #include "base/time.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/lock_event.hpp"
 #include "core/context.hpp"
 #include "wire/frame_writer.hpp"
 #include "znode/watches.hpp"
@@ -64,6 +65,8 @@ public:
     /// Fires the watches of StateMachine::changes(). Returns the clients that had no event waiting and have one now; valid
     /// until the next call.
     [[nodiscard]] const std::vector<Client*>& add(const Applied& applied);
+    /// The same for lock watches. `before`: the last state that does not show the events.
+    [[nodiscard]] const std::vector<Client*>& add(const std::vector<LockEvent>& events, Zxid before);
     /// Appends the frames of the client's oldest events, those of one Fanout. Returns how many they are.
     [[nodiscard]] std::size_t drain_oldest(Client& client, std::string& bytes);
     void drop(Client& client);
@@ -81,7 +84,9 @@ private:
         std::size_t watchers = 0;
     };
 
-    void add_event(const Applied& applied, const znode::Trigger& trigger);
+    /// For the watchers in fired_.
+    void notify(const znode::Trigger& trigger, Zxid before, Zxid zxid);
+    void add_event(const znode::Trigger& trigger, Zxid before, Zxid zxid);
     [[nodiscard]] std::uint32_t add_link();
     /// Returns how many watchers the audience has.
     std::size_t notify_group(znode::Watches::WatcherGroup group);

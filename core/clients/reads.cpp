@@ -114,6 +114,7 @@ bool is_answered_here(OpCode op) { return is_read(op) || wire::info_of(op).kind 
 
 ReadSize size_of(const Request& request, const CoreContext& core, const Client& client) {
     constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
+    constexpr std::size_t kPlaceBytes = 512;             // a listing in its stead is checked when it is built
     const auto& state = core.machine().state();
     ReadSize size{.answer = kStatAndHeaderBytes, .examined = request.frame.size()};
     bool checks_acl = false;
@@ -137,8 +138,9 @@ ReadSize size_of(const Request& request, const CoreContext& core, const Client& 
         default:
             if (!is_read(op)) break;
             if (const auto* node = state.tree.find(wire::Decoder(request.body).get_counted().value_or(""))) {
-                size.answer +=
-                    asks_for_page(op, request.body) ? page_bytes(*node, state.tree) : result_bytes(op, *node, state);
+                size.answer += asks_for_page(op, request.body)    ? page_bytes(*node, state.tree)
+                               : asks_for_place(op, request.body) ? kPlaceBytes
+                                                                  : result_bytes(op, *node, state);
                 add_acl(*node);
             }
     }
@@ -213,7 +215,10 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
         if (sync) wire::encode(writer.encoder(), wire::PathReply{sync->path});
         outcome.error = sync ? ErrorCode::kOk : ErrorCode::kMarshallingError;
     } else if (is_read(op)) {
-        outcome = read(op, request.body, context, writer.encoder());
+        const auto placed = asks_for_place(op, request.body)
+                                ? lock_queues_.answer(context, request.body, writer.encoder())
+                                : std::nullopt;
+        outcome = placed ? ReadOutcome{*placed} : read(op, request.body, context, writer.encoder());
     }
     if (outcome.refused_bytes != 0 && op == OpCode::kMultiRead) {
         out.items.emplace_back(client.hit(Limit::kMultiReadBytes));

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "core/clients/client_state.hpp"
+#include "core/clients/lock_queues.hpp"
 #include "core/clients/read_context.hpp"
 #include "core/clients/replies.hpp"
 #include "core/context.hpp"
@@ -44,9 +45,14 @@ ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& cont
 class Reader {
 public:
     /// The references outlive this.
-    Reader(const CoreContext& core, ClientWatches& watches, const znode::EventReplayBuffer& replay_buffer, Loads& loads,
-           Replies& replies)
-        : core_(core), watches_(watches), replay_buffer_(replay_buffer), loads_(loads), replies_(replies) {}
+    Reader(const CoreContext& core, ClientWatches& watches, LockQueues& lock_queues,
+           const znode::EventReplayBuffer& replay_buffer, Loads& loads, Replies& replies)
+        : core_(core),
+          watches_(watches),
+          lock_queues_(lock_queues),
+          replay_buffer_(replay_buffer),
+          loads_(loads),
+          replies_(replies) {}
 
     /// The state is consistent, and the client has been sent all its events. If other clients have made the answer
     /// outgrow the send buffers since its admission, this closes the connection.
@@ -57,6 +63,7 @@ private:
 
     CoreContext core_;
     ClientWatches& watches_;
+    LockQueues& lock_queues_;
     const znode::EventReplayBuffer& replay_buffer_;
     Loads& loads_;
     Replies& replies_;

@@ -104,6 +104,9 @@ public:
 
     /// See EventQueues.
     [[nodiscard]] const std::vector<Client*>& queue_events(const Applied& applied) { return events_.add(applied); }
+    [[nodiscard]] const std::vector<Client*>& queue_events(const std::vector<LockEvent>& events, Zxid before) {
+        return events_.add(events, before);
+    }
     void seal_events() { events_.seal(); }
     void send_some_events(Client& client, Outputs& out);
     void send_all_events(Client& client, Outputs& out) {

@@ -40,6 +40,7 @@ HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::
         if (listening_ = server_.pause(); listening_.empty()) return refuse("it has no descriptor left");
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsWaitMax;
+        return State::kWaiting;  // the core has to learn of the pause first, and end the waits for locks
     }
     const auto unfinished = server_.has_io_in_flight() ? core::Unfinished::kRequests : core_.inspect().unfinished();
     if (unfinished == core::Unfinished::kNothing) return State::kDrained;

@@ -99,9 +99,10 @@ bool HotRestartShell::advance(const std::string& objection) {
     const auto checkpointed = storage_.checkpoint_corruption().empty() ? storage_.zxid_checkpointed() : kZxidUnknown;
     const bool had_paused = sender_->has_paused();
     const auto state = sender_->advance(checkpointed, why_not_now(objection));
-    if (state != HotRestartSender::State::kDrained && sender_->has_paused() != had_paused) {
+    if (sender_->has_paused() != had_paused) {
         feed_.submit(core::HotRestarting{!had_paused});
         feed_.finish_batch();
+        if (!had_paused) return advance(objection);
     }
     if (state == HotRestartSender::State::kDeclined) sender_.reset();
     if (state != HotRestartSender::State::kDrained) return false;

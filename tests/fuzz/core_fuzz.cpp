@@ -13,7 +13,9 @@
 #include "wire/connect.hpp"
 #include "wire/frame.hpp"
 #include "wire/keeper.hpp"
+#include "wire/place_request.hpp"
 #include "wire/requests.hpp"
+#include "znode/path.hpp"
 
 #include <algorithm>
 #include <array>
@@ -43,7 +45,7 @@ constexpr std::string_view kPaths[] = {"/a",
                                        "/a/b",
                                        "/a/c",
                                        "/a/b/d",
-                                       "/s-",
+                                       "/lock-",
                                        "/",
                                        "/zookeeper/quota/a",
                                        "/zookeeper/quota/a/zookeeper_limits",
@@ -176,8 +178,13 @@ std::string take_body(OpCode op, fuzz::Input& input) {
         case OpCode::kSetAcl: return wire::encoded(wire::SetAclRequest{path, take_acl(input), number});
         case OpCode::kExists:
         case OpCode::kGetData:
-        case OpCode::kGetChildren:
-        case OpCode::kGetChildren2: return wire::encoded(wire::ReadRequest{path, number % 2 == 0});
+        case OpCode::kGetChildren: return wire::encoded(wire::ReadRequest{path, number % 2 == 0});
+        case OpCode::kGetChildren2: {
+            const auto listing = wire::encoded(wire::ReadRequest{path, number % 2 == 0});
+            if (path != "/") return listing;
+            const auto name = "lock-" + znode::sequence_suffix(number);
+            return listing + wire::encoded(wire::PlaceRequest{name, true}).append(wire::kPlaceMark);
+        }
         case OpCode::kSync:
         case OpCode::kGetEphemerals: return wire::encoded(wire::NullablePathRequest{path});
         case OpCode::kMulti:
