@@ -3,7 +3,6 @@
 #include "base/assert.hpp"
 #include "client/error.hpp"
 
-#include <algorithm>
 #include <cstddef>
 
 namespace zabd::client {
@@ -14,11 +13,9 @@ constexpr std::size_t kRearmingBytesMax = 128 << 10;  // of paths in one setWatc
 }  // namespace
 
 EventRouter::Removals EventRouter::drop(EventSink& sink) {
-    std::erase(sinks_, &sink);
+    if (const auto place = places_.extract(&sink)) sinks_.erase(place.mapped());
     return watches_.drop(sink);
 }
-
-bool EventRouter::listens(const EventSink* sink) const { return std::ranges::find(sinks_, sink) != sinks_.end(); }
 
 EventRouter::Removals EventRouter::arm(const Arming& arming, std::error_code error) {
     auto kind = arming.kind;
@@ -37,7 +34,9 @@ std::vector<std::string> EventRouter::rearming(Zxid seen, Xid xid) const {
     return watches_.rearming(seen, xid, kRearmingBytesMax);
 }
 
-void EventRouter::send_state(State state) { send(std::vector(sinks_), {.type = EventType::kState, .state = state}); }
+void EventRouter::send_state(State state) {
+    send({sinks_.begin(), sinks_.end()}, {.type = EventType::kState, .state = state});
+}
 
 void EventRouter::send_event(EventType type, std::string_view path, Zxid zxid) {
     ZABD_ASSERT(type != EventType::kState);

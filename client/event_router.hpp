@@ -11,10 +11,12 @@
 #include "client/types.hpp"
 #include "client/watch_registry.hpp"
 
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -33,10 +35,10 @@ public:
 
     explicit EventRouter(std::string chroot) : watches_(std::move(chroot)) {}
 
-    void add(EventSink& sink) { sinks_.push_back(&sink); }
+    void add(EventSink& sink) { places_.emplace(&sink, sinks_.insert(sinks_.end(), &sink)); }
     /// Returns the watches that only this sink used.
     [[nodiscard]] Removals drop(EventSink& sink);
-    [[nodiscard]] bool listens(const EventSink* sink) const;
+    [[nodiscard]] bool listens(const EventSink* sink) const { return places_.contains(sink); }
 
     /// The request has got a reply with this error. Returns the watch if the server has set it and no sink needs it.
     [[nodiscard]] Removals arm(const Arming& arming, std::error_code error);
@@ -55,7 +57,8 @@ private:
     void send(const std::vector<EventSink*>& sinks, const Event& event) const;
 
     WatchRegistry watches_;
-    std::vector<EventSink*> sinks_;
+    std::list<EventSink*> sinks_;  // in the order of add()
+    std::unordered_map<const EventSink*, std::list<EventSink*>::iterator> places_;
 };
 
 }  // namespace zabd::client

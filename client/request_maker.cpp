@@ -6,6 +6,7 @@
 #include "wire/czxid_conditions.hpp"
 #include "wire/jute.hpp"
 #include "wire/owner_query.hpp"
+#include "wire/place_request.hpp"
 
 #include <optional>
 #include <utility>
@@ -198,6 +199,15 @@ Request RequestMaker::children_page(std::string_view path, std::optional<std::st
     auto request = children(path, {.timeout = options.timeout});
     request.repeatable = false;
     if (cursor) request.frame.append(wire::encoded(*cursor)).append(wire::kPageMark);
+    return request;
+}
+
+Request RequestMaker::place(std::string_view path, std::string_view name, const ReadOptions& options) const {
+    auto request = read(OpCode::kGetChildren2, path, options, WatchKind::kLock);
+    request.frame = frame_of(0, request.op, wire::ReadRequest{request.path, false},
+                             wire::PlaceRequest{name, options.watch != nullptr});
+    request.frame.append(wire::kPlaceMark);
+    if (!name.empty()) request.path.append(request.path == "/" ? "" : "/").append(name);
     return request;
 }
 

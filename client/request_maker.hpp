@@ -22,7 +22,7 @@ namespace zabd::client {
 class EventSink;
 
 /// Kind of a watch, as the server distinguishes them.
-enum class WatchKind : std::uint8_t { kData, kExists, kChildren, kPersistent, kRecursive };
+enum class WatchKind : std::uint8_t { kData, kExists, kChildren, kPersistent, kRecursive, kLock };
 
 struct Request {
     wire::OpCode op{};
@@ -67,6 +67,7 @@ public:
     [[nodiscard]] Request children(std::string_view path, const ReadOptions& options) const;
     [[nodiscard]] Request children_page(std::string_view path, std::optional<std::string_view> cursor,
                                         const CallOptions& options) const;
+    [[nodiscard]] Request place(std::string_view path, std::string_view name, const ReadOptions& options) const;
     [[nodiscard]] Request get_owner(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request get_acl(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request multi_read(const MultiRead& reads, const CallOptions& options) const;

@@ -136,6 +136,9 @@ enum class EventType : std::uint8_t {
     kLagged,  // the queue was full and events were dropped: read the watched nodes again
 };
 const char* name_of(EventType type);
+/// For the recipes. Only the watch of Handle::place() gets these.
+inline constexpr EventType kLockGranted{101};
+inline constexpr EventType kPlaceChanged{102};
 
 struct Event {
     EventType type = EventType::kState;

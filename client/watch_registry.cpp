@@ -9,7 +9,7 @@
 namespace zabd::client {
 namespace {
 
-constexpr std::array kOneShots{WatchKind::kData, WatchKind::kExists, WatchKind::kChildren};
+constexpr std::array kOneShots{WatchKind::kData, WatchKind::kExists, WatchKind::kChildren, WatchKind::kLock};
 
 void add_once(std::vector<EventSink*>& sinks, EventSink* sink) {
     if (std::ranges::find(sinks, sink) == sinks.end()) sinks.push_back(sink);
@@ -22,6 +22,7 @@ WatcherType type_of(WatchKind kind) {
         case WatchKind::kChildren: return WatcherType::kChildren;
         case WatchKind::kPersistent: return WatcherType::kPersistent;
         case WatchKind::kRecursive: return WatcherType::kPersistentRecursive;
+        case WatchKind::kLock: break;
     }
     return WatcherType::kAny;
 }
@@ -48,7 +49,12 @@ void WatchRegistry::add(WatchKind kind, std::string_view path, EventSink& sink) 
     auto& paths = of(kind);
     auto found = paths.find(path);
     if (found == paths.end()) found = paths.emplace(path, Sinks()).first;
-    add_once(found->second, &sink);
+    if (by_sink_.emplace(&sink, kind, found->first).second) found->second.push_back(&sink);
+}
+
+void WatchRegistry::erase(WatchKind kind, Paths::iterator watch) {
+    for (const auto* sink : watch->second) by_sink_.erase({sink, kind, watch->first});
+    of(kind).erase(watch);
 }
 
 std::vector<EventSink*> WatchRegistry::fire(EventType type, std::string_view path) {
@@ -57,9 +63,17 @@ std::vector<EventSink*> WatchRegistry::fire(EventType type, std::string_view pat
         auto& paths = of(kind);
         const auto found = paths.find(watched);
         if (found == paths.end()) return;
-        for (auto* sink : found->second) add_once(receivers, sink);
-        if (one_shot) paths.erase(found);
+        if (receivers.empty()) {
+            receivers = found->second;
+        } else {
+            for (auto* sink : found->second) add_once(receivers, sink);
+        }
+        if (one_shot) erase(kind, found);
     };
+    if (type == kLockGranted || type == kPlaceChanged) {
+        collect(WatchKind::kLock, path, true);
+        return receivers;
+    }
     const bool children = type == EventType::kChildrenChanged;
     if (!children) {
         collect(WatchKind::kData, path, true);
@@ -76,14 +90,15 @@ std::vector<EventSink*> WatchRegistry::fire(EventType type, std::string_view pat
 }
 
 void WatchRegistry::forget_one_shots() {
-    for (const auto kind : kOneShots) of(kind).clear();
+    for (const auto kind : kOneShots)
+        while (!of(kind).empty()) erase(kind, of(kind).begin());
 }
 
 void WatchRegistry::forget(std::string_view path, WatcherType type) {
     for (std::size_t i = 0; i < kKinds; ++i) {
         if (type != WatcherType::kAny && type != type_of(static_cast<WatchKind>(i))) continue;
         const auto found = paths_[i].find(path);
-        if (found != paths_[i].end()) paths_[i].erase(found);
+        if (found != paths_[i].end()) erase(static_cast<WatchKind>(i), found);
     }
 }
 
@@ -93,17 +108,13 @@ bool WatchRegistry::watches(std::string_view path) const {
 
 std::vector<WatchRegistry::Removal> WatchRegistry::drop(const EventSink& sink) {
     std::vector<std::pair<std::string, WatchKind>> unwanted;
-    for (std::size_t i = 0; i < kKinds; ++i) {
-        for (auto at = paths_[i].begin(); at != paths_[i].end();) {
-            auto& sinks = at->second;
-            const bool had = std::erase_if(sinks, [&](const EventSink* other) { return other == &sink; }) != 0;
-            if (had && sinks.empty()) {
-                unwanted.emplace_back(at->first, static_cast<WatchKind>(i));
-                at = paths_[i].erase(at);
-            } else {
-                ++at;
-            }
-        }
+    auto at = by_sink_.lower_bound({&sink, WatchKind{}, {}});
+    while (at != by_sink_.end() && std::get<0>(*at) == &sink) {
+        const auto kind = std::get<WatchKind>(*at);
+        const auto watch = of(kind).find(std::get<std::string_view>(*at));
+        at = by_sink_.erase(at);
+        std::erase(watch->second, &sink);
+        if (watch->second.empty()) unwanted.emplace_back(std::move(of(kind).extract(watch).key()), kind);
     }
     std::vector<Removal> removals;
     for (auto& [path, kind] : unwanted) {
@@ -123,7 +134,7 @@ std::vector<std::string> WatchRegistry::rearming(Zxid seen, Xid xid, std::size_t
     std::vector<std::string> frames;
     const bool persistent = !paths_[static_cast<std::size_t>(WatchKind::kPersistent)].empty() ||
                             !paths_[static_cast<std::size_t>(WatchKind::kRecursive)].empty();
-    std::array<std::vector<std::string_view>, kKinds> batch;
+    std::array<std::vector<std::string_view>, kKinds - 1> batch;
     std::size_t bytes = 0;
     const auto finish = [&] {
         if (bytes == 0) return;
@@ -138,7 +149,7 @@ std::vector<std::string> WatchRegistry::rearming(Zxid seen, Xid xid, std::size_t
         batch = {};
         bytes = 0;
     };
-    for (std::size_t i = 0; i < kKinds; ++i) {
+    for (std::size_t i = 0; i < batch.size(); ++i) {
         for (const auto& [path, sinks] : paths_[i]) {
             if (bytes + path.size() > bytes_max) finish();
             batch[i].push_back(path);

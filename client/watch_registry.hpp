@@ -11,8 +11,10 @@
 #include <array>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 namespace zabd::client {
@@ -54,7 +56,7 @@ public:
 
     /// Request frames (header and body, without length) that set all watches again on a new connection. The paths in
     /// one frame have at most `bytes_max` bytes in total, unless a single path is longer. All frames have the same
-    /// `xid`.
+    /// `xid`. Lock watches end with their connection, and are left out.
     [[nodiscard]] std::vector<std::string> rearming(Zxid seen, Xid xid, std::size_t bytes_max) const;
     [[nodiscard]] bool watches(std::string_view path) const;
     [[nodiscard]] std::size_t size() const;
@@ -62,12 +64,15 @@ public:
 private:
     using Sinks = std::vector<EventSink*>;
     using Paths = std::map<std::string, Sinks, std::less<>>;  // ordered, so that frames do not depend on a hash
-    static constexpr std::size_t kKinds = 5;
+    static constexpr std::size_t kKinds = 6;
 
     [[nodiscard]] Paths& of(WatchKind kind) { return paths_[static_cast<std::size_t>(kind)]; }
 
+    void erase(WatchKind kind, Paths::iterator watch);
+
     std::string chroot_;
     std::array<Paths, kKinds> paths_;
+    std::set<std::tuple<const EventSink*, WatchKind, std::string_view>> by_sink_;  // the views point into paths_
 };
 
 }  // namespace zabd::client

@@ -36,16 +36,17 @@ asio::awaitable<std::optional<Leader>> LeaderWatch::next() {
 /// Watches only the leader's node if there is one, so that a new candidate wakes nobody.
 asio::awaitable<std::optional<Leader>> LeaderWatch::read(client::Watch& watch) {
     const client::ReadOptions watched{.watch = &watch};
-    co_await client_.sync(path_);
-    auto queue = co_await read_contenders(client_, path_);
-    if (queue.empty()) {
+    const client::ReadOptions latest{.linearizable = true};
+    auto place = co_await read_place(client_, path_, std::string(), latest);
+    if (place.holder.empty()) {
         const auto exists = co_await client_.exists(path_, watched);
         if (!exists) co_return std::nullopt;
         auto children = co_await client_.children(path_, watched);
-        queue = co_await in_queue_order(client_, path_, std::move(children.names));
-        if (queue.empty()) co_return std::nullopt;
+        const auto queue = co_await queue_of(client_, path_, std::move(children.names));
+        place = queue.place_of({});
+        if (place.holder.empty()) co_return std::nullopt;
     }
-    auto node = co_await client_.get(child_of(path_, queue.front().name), watched);
+    auto node = co_await client_.get(child_of(path_, place.holder), watched);
     co_return Leader{std::move(node.data), node.stat.czxid};
 }
 

@@ -4,6 +4,7 @@
 #include "recipes/attempts.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
+#include "recipes/read_together.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
@@ -67,7 +68,7 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
     };
     for (bool held = false;;) {
         try {
-            co_await enter_queue(client, parent, options, deadline, create_owned, await_deletion);
+            co_await enter_queue(client, parent, options, deadline, create_owned, next_until);
             co_return own;
         } catch (const system_error& failure) {
             // After a restore, a server answers pings, but holds creates of ephemerals for a while. A client that
@@ -103,8 +104,12 @@ asio::awaitable<std::optional<Grant>> LockQueue::win_until(Purpose purpose, Dead
 }
 
 asio::awaitable<std::vector<Participant>> LockQueue::participants() {
+    auto [error, children] = co_await client_.children(path_, as_value);
+    if (error != Errc::kNoNode) throw_if(error, path_);
+    const auto queue = co_await queue_of(client_, path_, std::move(children.names));
     std::vector<std::string> names;
-    for (auto& contender : co_await read_contenders(client_, path_)) names.push_back(std::move(contender.name));
+    for (auto& contender : queue.contenders())
+        if (contender.share != wire::Share::kLease) names.push_back(std::move(contender.name));
     co_return co_await read_participants(client_, path_, std::move(names));
 }
 
@@ -123,20 +128,20 @@ asio::awaitable<bool> LockQueue::wait_in_queue(OwnNode& own, Deadline deadline) 
         if (former != own.twin()) fail(LockErrc::kContenderGone, own.twin());
         return own.replace_twin(std::move(twin), identifier_of(options_), options_.acl);
     };
-    QueuePlace place;
+    wire::Place place;
     for (;;) {
         try {
-            place = co_await await_turn(client_, own.path(), deadline, replace, await_deletion);
+            place = co_await await_turn(client_, own.path(), deadline, replace);
             break;
         } catch (const system_error& failure) {
             const bool unanswered = failure.code() == Errc::kOperationTimeout || failure.code() == Errc::kNotSent;
             if (!unanswered || deadline != kNever) throw;
         }
     }
-    if (place.state == QueuePlace::State::kMixed) fail(LockErrc::kMixedContenders, path_);
-    if (place.state == QueuePlace::State::kGone) fail(LockErrc::kContenderGone, path_);
-    if (place.twin != own.twin()) fail(LockErrc::kContenderGone, own.twin());
-    co_return place.state == QueuePlace::State::kFirst;
+    if (place.state == wire::Place::State::kMixed) fail(LockErrc::kMixedContenders, path_);
+    if (place.state == wire::Place::State::kGone) fail(LockErrc::kContenderGone, path_);
+    if (path_in_queue(path_, place.twin) != own.twin()) fail(LockErrc::kContenderGone, own.twin());
+    co_return place.state == wire::Place::State::kGranted;
 }
 
 asio::awaitable<std::optional<OwnNode>> create_own(Handle client, std::string parent, std::string_view base,
@@ -189,13 +194,10 @@ template asio::awaitable<bool> while_session_lasts(const Handle&, const OwnNode&
 
 asio::awaitable<std::vector<Participant>> read_participants(Handle client, std::string parent,
                                                             std::vector<std::string> names) {
+    auto nodes = co_await get_together(client, children_of(parent, names));
     std::vector<Participant> participants;
-    for (auto& name : names) {
-        auto [error, node] = co_await client.get(child_of(parent, name), {}, as_value);
-        if (error == Errc::kNoNode) continue;  // deleted since its name was read
-        throw_if(error, parent);
-        participants.push_back({.name = std::move(name), .identifier = std::move(node.data)});
-    }
+    for (std::size_t i = 0; i < names.size(); ++i)
+        if (nodes[i]) participants.push_back({.name = std::move(names[i]), .identifier = std::move(nodes[i]->data)});
     co_return participants;
 }
 

@@ -12,12 +12,12 @@
 //           - The client opens no new session (Options::renew_session).
 //
 // - Contenders win in the order in which the server created their nodes.
-// - Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if the node
-//   no longer exists.
+// - A zabd server tells a contender when its turn has come, so the length of the queue costs nothing. With other
+//   servers, each contender lists the queue, and watches the node that it waits for.
 // - If the reply to a create is lost, the client finds the node by its random id. If the call fails or is cancelled,
 //   the contender's node is deleted (own_node.hpp).
 // - If contenders of Curator and of kazoo use the same path, no lock on that path is safe, because they ignore each
-//   other's nodes. The call then fails with kMixedContenders; it checks this whenever it reads the queue. Contenders of
+//   other's nodes. The call then fails with kMixedContenders; it checks this on entering, and before a grant. Contenders of
 //   Flavor::kBoth may share a path with either.
 #pragma once
 

@@ -1,6 +1,6 @@
 #include "recipes/semaphore.hpp"
 
-#include "base/number.hpp"
+#include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
 
@@ -17,36 +17,12 @@ using client::Handle;
 
 namespace {
 
-constexpr std::string_view kLeaseBase = "lease-";
-
 std::string leases_path(const std::string& path, Flavor flavor) {
     return flavor == Flavor::kKazoo ? path : path + "/leases";
 }
 
 std::string lock_path(const std::string& path, Flavor flavor) {
     return path + (flavor == Flavor::kKazoo ? "-__lock__" : "/locks");
-}
-
-/// Whether the names prove that `lease` was created after `other`. kazoo's names do not, nor do wrapped numbers.
-bool is_later(std::string_view lease, std::string_view other) {
-    const auto number = [](std::string_view name) {
-        const auto base = name.find(kLeaseBase);
-        if (base == std::string_view::npos) return -1;
-        return parse_number<std::int32_t>(name.substr(base + kLeaseBase.size())).value_or(-1);
-    };
-    return number(other) >= 0 && number(lease) > number(other);
-}
-
-/// Curator ignores what precedes kLeaseBase in a name.
-std::string lease_base(std::size_t leases_max) {
-    return "of" + std::to_string(leases_max) + "-" + std::string(kLeaseBase);
-}
-
-/// The leases of other libraries do not tell their limit.
-void check_same_limit(const std::string& lease, std::size_t leases_max, const std::string& path) {
-    const auto limit = lease.rfind("-of", lease.find(kLeaseBase));
-    if (limit != std::string::npos && !std::string_view(lease).substr(limit + 1).starts_with(lease_base(leases_max)))
-        fail(LockErrc::kLimitDiffers, path);
 }
 
 /// kazoo's semaphore has other paths than Curator's, so twins would exclude nobody.
@@ -81,15 +57,15 @@ asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline
     if (!has_passed(deadline)) lock = co_await lock_.win_until(Purpose::kLock, deadline);
     if (!lock) {
         // Curator's waiting client counts later leases too, so do not create one in vain.
-        const auto leases = co_await list_leases();
-        for (const auto& lease : leases) check_same_limit(lease, leases_max_, leases_path_);
-        if (leases.size() >= leases_max_) co_return std::nullopt;
+        const bool free = co_await has_free_lease();
+        if (!free) co_return std::nullopt;
         if (kazoo) lock = co_await lock_.win_until(Purpose::kLock, deadline_in(kReplyGrace));
         if (kazoo && !lock) co_return std::nullopt;
     }
     auto lease = co_await create_lease(deadline);
     if (!lease) co_return std::nullopt;
-    const bool valid = co_await while_session_lasts(client_, *lease, wait_for_lease(*lease, deadline));
+    auto waiting = kazoo ? wait_for_kazoo_lease(*lease, deadline) : wait_for_lease(*lease, deadline);
+    const bool valid = co_await while_session_lasts(client_, *lease, std::move(waiting));
     if (!valid) co_return std::nullopt;
     co_return Grant(client_, *std::move(lease));
 }
@@ -99,36 +75,49 @@ asio::awaitable<std::vector<Participant>> Semaphore::holders() {
     co_return co_await read_participants(client_, leases_path_, std::move(names));
 }
 
+asio::awaitable<bool> Semaphore::has_free_lease() {
+    const auto [error, stat] = co_await client_.exists(leases_path_, {.linearizable = true}, as_value);
+    throw_if(error, leases_path_);
+    if (std::cmp_less(stat ? stat->num_children : 0, leases_max_)) co_return true;
+    const auto names = co_await list_leases();
+    for (const auto& name : names)
+        if (const auto lease = wire::parse_lease(name); lease && lease->limit && lease->limit != leases_max_)
+            fail(LockErrc::kLimitDiffers, leases_path_);
+    co_return names.size() < leases_max_;
+}
+
 asio::awaitable<std::vector<std::string>> Semaphore::list_leases() {
     auto [error, children] = co_await client_.children(leases_path_, {.linearizable = true}, as_value);
     if (error && error != Errc::kNoNode) fail(error, leases_path_);
-    std::erase_if(children.names, [&](const auto& name) { return !is_lease(name); });
+    // kazoo counts every node below its path as a lease.
+    if (options_.flavor != Flavor::kKazoo)
+        std::erase_if(children.names, [](const auto& name) { return !wire::parse_lease(name); });
     co_return std::move(children.names);
-}
-
-/// kazoo counts every node below its path as a lease, so this does too. With Curator's layout other nodes are ignored.
-bool Semaphore::is_lease(std::string_view name) const {
-    return options_.flavor == Flavor::kKazoo || name.find(kLeaseBase) != std::string_view::npos;
 }
 
 asio::awaitable<std::optional<OwnNode>> Semaphore::create_lease(Deadline deadline) {
     const bool kazoo = options_.flavor == Flavor::kKazoo;
     const auto mode = kazoo ? CreateMode::kEphemeral : CreateMode::kEphemeralSequential;
-    return create_own(client_, leases_path_, kazoo ? "" : lease_base(leases_max_), options_, mode, deadline);
+    return create_own(client_, leases_path_, kazoo ? "" : wire::lease_base(leases_max_), options_, mode, deadline);
 }
 
 /// `lease` exists already, so that other clients count it.
 asio::awaitable<bool> Semaphore::wait_for_lease(const OwnNode& lease, Deadline deadline) {
-    const auto counts = [&](const std::string& name) { return is_lease(name) && !is_later(name, lease.name()); };
+    const auto place = co_await await_turn(client_, lease.path(), deadline);
+    if (place.state == wire::Place::State::kGone) fail(LockErrc::kContenderGone, leases_path_);
+    if (place.state == wire::Place::State::kOtherLimit) fail(LockErrc::kLimitDiffers, leases_path_);
+    co_return place.state == wire::Place::State::kGranted;
+}
+
+/// kazoo's leases have no order, so all of them count.
+asio::awaitable<bool> Semaphore::wait_for_kazoo_lease(const OwnNode& lease, Deadline deadline) {
     auto watch = client_.make_watch();
     for (;;) {
         const client::ReadOptions options{.watch = has_passed(deadline) ? nullptr : &watch};
         const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
         if (error != Errc::kNoNode) throw_if(error, leases_path_);
         if (std::ranges::count(children.names, lease.name()) == 0) fail(LockErrc::kContenderGone, leases_path_);
-        for (const auto& name : children.names)
-            if (counts(name)) check_same_limit(name, leases_max_, leases_path_);
-        if (std::cmp_less_equal(std::ranges::count_if(children.names, counts), leases_max_)) co_return true;
+        if (children.names.size() <= leases_max_) co_return true;
         const bool stale = co_await wait_until_stale(watch, deadline);
         if (!stale) co_return false;
     }

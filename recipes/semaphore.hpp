@@ -13,7 +13,7 @@
 // Errors    As for lock.hpp: an acquire() that fails or is cancelled leaves neither lock nor lease behind.
 //
 // - A lease is a Grant. A later lease has a higher token.
-// - Only the contender that holds the lock watches the leases.
+// - Only the contender that holds the lock waits for the leases.
 // - A client whose N differs from that of a present lease gets kLimitDiffers. Curator's own leases do not tell theirs.
 #pragma once
 
@@ -40,9 +40,10 @@ private:
     using Deadline = LockQueue::Deadline;
 
     boost::asio::awaitable<std::optional<Grant>> acquire_until(Deadline deadline);
-    [[nodiscard]] bool is_lease(std::string_view name) const;
+    boost::asio::awaitable<bool> has_free_lease();
     boost::asio::awaitable<std::optional<OwnNode>> create_lease(Deadline deadline);
     boost::asio::awaitable<bool> wait_for_lease(const OwnNode& lease, Deadline deadline);
+    boost::asio::awaitable<bool> wait_for_kazoo_lease(const OwnNode& lease, Deadline deadline);
     boost::asio::awaitable<void> check_limit();
     boost::asio::awaitable<std::vector<std::string>> list_leases();
 

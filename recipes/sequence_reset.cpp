@@ -21,7 +21,7 @@ boost::asio::awaitable<bool> SequenceReset::after_refusal(Deadline deadline) {
         if (!stat) continue;
         if (stat->ephemeral_owner == 0)
             fail(Errc::kBadArguments, parent_ + ": its sequence counter is exhausted until it has no children");
-        const bool changed = co_await wait_(client_, child, deadline);
+        const bool changed = co_await await_deletion(client_, child, deadline, next_);
         if (!changed) co_return false;
     }
     const auto error = co_await outcome_of(client::recreate_node(client_, parent_));

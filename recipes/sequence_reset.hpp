@@ -17,8 +17,8 @@ namespace zabd::recipes {
 
 class SequenceReset {
 public:
-    SequenceReset(const client::Handle& client, std::string parent, AwaitDeletion wait = await_deletion)
-        : client_(client), parent_(std::move(parent)), wait_(std::move(wait)) {}
+    SequenceReset(const client::Handle& client, std::string parent, AwaitEvent next = next_until)
+        : client_(client), parent_(std::move(parent)), next_(std::move(next)) {}
 
     /// True: try the create again. False: the parent still had children at the deadline.
     boost::asio::awaitable<bool> after_refusal(Deadline deadline);
@@ -26,7 +26,7 @@ public:
 private:
     client::Handle client_;
     std::string parent_;
-    AwaitDeletion wait_;
+    AwaitEvent next_;
     Zxid czxid_seen_;  // of the parent, before the last attempt
 };
 

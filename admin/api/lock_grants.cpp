@@ -1,5 +1,5 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request attaches its session only to enter the queue. It
-// reads the queue through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
+// waits through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
@@ -16,11 +16,10 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <expected>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -84,17 +83,15 @@ public:
             if (failure.code() != client::Errc::kNoAuth || !claim_) throw;
         }
         co_await attach();
-        co_await claim_->leave(*owner_, is_behind_);
-        co_return error_reply(403, "NoAuth",
-                              path_ + ": the caller may not read the queue, or the contender before its own");
+        co_await claim_->leave(*owner_);
+        co_return error_reply(403, "NoAuth", path_ + ": the caller may not read the queue");
     }
 
 private:
     asio::awaitable<http::Response> contend(recipes::Deadline deadline) {
-        using State = recipes::QueuePlace::State;
+        using State = wire::Place::State;
         const recipes::CreateContender create = std::bind_front(&GrantRequest::claim, this);
-        const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
-        const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
+        const recipes::AwaitEvent wait = std::bind_front(&GrantRequest::next_event, this);
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
         const auto traps = [this](server::QueryContext& context) {
@@ -106,17 +103,33 @@ private:
         const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait,
                                                            recipes::Ancestors::kDisposable);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
+        owner_.reset();
         for (;;) {
-            const auto place = co_await recipes::await_turn(*shared, claim_->node(), deadline, replace, wait);
+            const auto place = co_await await_turn(*shared, deadline);
             owner_.reset();
             if (place.state == State::kGone) co_return co_await gone_reply();
-            if (place.state == State::kFirst) co_return co_await grant_reply(*shared);
+            if (place.state == State::kGranted) co_return grant_reply();
+            if (std::exchange(deadline, recipes::kNoWait) != recipes::kNoWait) continue;  // the place may be old
             const bool done = co_await claim_->withdraw(*shared, place);
             if (!done) continue;
-            if (place.state == State::kBehind) co_return not_granted_reply(place.holder + " holds it");
+            if (place.state == State::kBlocked) co_return not_granted_reply(path_ + "/" + place.holder + " holds it");
             co_return error_reply(409, "MixedContenders",
                                   path_ + ": Curator and kazoo clients use this path, and ignore each other");
         }
+    }
+
+    /// If a limit of watches forbids the wait, returns the place at once.
+    asio::awaitable<wire::Place> await_turn(client::Handle shared, recipes::Deadline deadline) {
+        const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
+        const recipes::AwaitEvent wait = std::bind_front(&GrantRequest::next_event, this);
+        try {
+            co_return co_await recipes::await_turn(shared, claim_->node(), deadline, replace, wait);
+        } catch (const boost::system::system_error& failure) {
+            if (failure.code() != client::Errc::kSystemError) throw;
+        }
+        refusal_ =
+            error_reply(503, "TooManyWaiting", path_ + ": a limit of watches is reached, and a wait counts as one");
+        co_return co_await recipes::await_turn(shared, claim_->node(), recipes::kNoWait, replace, wait);
     }
 
     asio::awaitable<void> attach() {
@@ -135,44 +148,32 @@ private:
         co_await recipes::replace_twin(*owner_, former, twin, options_.identifier, options_.acl);
     }
 
-    /// Like recipes::await_deletion(), but it also returns when our own node is deleted or the caller disconnects.
-    asio::awaitable<bool> await_change(client::Handle, std::string node, recipes::Deadline deadline) {
+    /// Like client::next_until(), but it also ends when the caller disconnects, or this member cannot serve the wait.
+    asio::awaitable<std::optional<client::Event>> next_event(client::Watch& watch, recipes::Deadline deadline) {
         using enum NodeWait::Outcome;
         owner_.reset();
-        std::vector paths{std::move(node)};
-        if (claim_) paths.push_back(claim_->node());
-        wait_.watch(paths, WaitsFor::kData);
-        const auto last_change = [&](server::QueryContext& context) -> std::expected<Zxid, wire::ErrorCode> {
-            Zxid last;
-            for (const auto& path : paths) {
-                const auto found = context.core().inspect().node(path, call_.caller.identities);
-                if (found.error != wire::ErrorCode::kOk) return std::unexpected(found.error);
-                last = std::max(last, found.node.stat.mzxid);
-            }
-            return last;
-        };
-        for (std::optional<Zxid> seen;;) {
+        const auto arrived = std::make_shared<std::optional<std::pair<boost::system::error_code, client::Event>>>();
+        watch.next([arrived, exchange = call_.request.exchange](const auto& error, client::Event event) {
+            arrived->emplace(error, std::move(event));
+            if (error != client::Errc::kWatchClosed) exchange->wake();
+        });
+        while (!*arrived) {
             const auto outcome = co_await wait_.next(deadline);
             if (outcome == kInterrupted) recipes::fail(client::Errc::kClosed);
-            limit_reached_ = outcome == kRefused;
-            if (outcome != kLookAgain) co_return false;
-            const auto change = co_await ask(services_.queries, last_change);
-            is_behind_ = !change && change.error() != wire::ErrorCode::kNoNode;
-            if (is_behind_) recipes::fail(client::Errc::kNoAuth);
-            if (!change || *change != seen.value_or(*change)) co_return true;
-            seen = *change;
+            if (outcome == kRefused) refusal_ = too_many_waiting_reply(services_.capacity);
+            if (outcome != kLookAgain) co_return std::nullopt;
         }
+        recipes::throw_if((*arrived)->first);
+        co_return (*arrived)->second;
     }
 
-    asio::awaitable<http::Response> grant_reply(client::Handle shared) const {
-        const auto stat = co_await shared.exists(claim_->node());
-        if (!stat) co_return co_await gone_reply();
+    [[nodiscard]] http::Response grant_reply() const {
         const json granted{{"path", path_},
                            {"node", claim_->node()},
                            {"session", hex(session_)},
-                           {"token", hex(stat->czxid)},
-                           {"fencing_token", std::to_string(stat->czxid.value)}};
-        co_return json_reply(granted);
+                           {"token", hex(claim_->token())},
+                           {"fencing_token", std::to_string(claim_->token().value)}};
+        return json_reply(granted);
     }
 
     asio::awaitable<http::Response> gone_reply() const {
@@ -182,7 +183,7 @@ private:
     }
 
     [[nodiscard]] http::Response not_granted_reply(std::string_view obstacle) const {
-        if (limit_reached_) return too_many_waiting_reply(services_.capacity);
+        if (refusal_) return *refusal_;
         return error_reply(409, "NotGranted", fmt::format("{}: the wait timed out, and {}", path_, obstacle));
     }
 
@@ -196,8 +197,7 @@ private:
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
     NodeWait wait_{services_, call_.request, http::Capacity::Use::kWaitingLock};
-    bool limit_reached_ = false;
-    bool is_behind_ = false;  // a contender that the caller may not read
+    std::optional<http::Response> refusal_;  // a limit has forbidden the wait
 };
 
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {

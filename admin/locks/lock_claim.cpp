@@ -32,21 +32,24 @@ struct ContenderNodes {
 };
 
 /// The session's nodes in the queue, in order. Also deletes orphaned twins, which would block kazoo clients.
+///
+/// Under a ZooKeeper leader, a reconnect does not wait for the session's earlier writes. So the result is up to date only
+/// after a write or a sync on this connection.
 asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner, std::string path) {
-    co_await owner.sync(path);  // under a ZooKeeper leader, a reconnect does not wait for the session's earlier writes
     const auto ephemerals = co_await owner.ephemerals(path);
     std::vector<std::string> names;
     for (const auto& ephemeral : ephemerals)
         if (znode::parent_path(ephemeral) == path) names.emplace_back(znode::base_name(ephemeral));
-    const auto contenders = co_await recipes::in_queue_order(owner, path, names);
+    const auto queue = co_await recipes::queue_of(owner, path, names);
+    auto contenders = queue.contenders();
+    std::erase_if(contenders, [](const auto& contender) { return contender.share == wire::Share::kLease; });
     std::vector<ContenderNodes> nodes;
     nodes.reserve(contenders.size());
     for (const auto& contender : contenders) {
-        nodes.push_back({path + "/" + contender.name, contender.twin.empty() ? "" : path + "/" + contender.twin});
-        std::erase(names, contender.twin);
+        nodes.push_back({path + "/" + contender.name, recipes::path_in_queue(path, contender.twin)});
     }
     for (const auto& name : names) {
-        if (!wire::is_twin(name)) continue;
+        if (!wire::is_twin(name) || !queue.owners_of(name).empty()) continue;
         const auto orphan = fmt::format("{}/{}", path, name);
         const auto [error] = co_await owner.remove(orphan, kAsValue);
         throw_unless_raced(error);
@@ -85,10 +88,10 @@ client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
     return nodes.twin.empty() ? multi : multi.remove(nodes.twin);
 }
 
-/// Returns the new contender's path, or an empty one if the reply was lost. Handle::create_twins() is unsuitable: after
+/// Returns the new contender, with an empty path if the reply was lost. Handle::create_twins() is unsuitable: after
 /// a failure it deletes the node in the background, when a retry may already hold the lock with it.
-asio::awaitable<std::string> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                              WorkerName worker, recipes::LockOptions options) {
+asio::awaitable<client::Created> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
+                                                  WorkerName worker, recipes::LockOptions options) {
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
     guid[14] = '4';
@@ -103,17 +106,17 @@ asio::awaitable<std::string> create_contender(client::Handle owner, std::string 
     creation.create(name(wire::kTwinPrefix, recipes::new_twin_name(purpose)), options.identifier,
                     recipes::with_acl(options.acl, client::CreateMode::kEphemeral));
     auto [error, results] = co_await owner.multi(creation, kAsValue);
-    if (!error) co_return std::move(results.at(0).path);
+    if (!error) co_return client::Created{std::move(results.at(0).path), results.at(0).stat};
     if (error != client::Errc::kConnectionLoss) recipes::fail(error);
-    co_return std::string();
+    co_return client::Created();
 }
 
-/// Rewrites the node's ACL unchanged, and returns the new aversion. nullopt: lost a race, so retry.
-asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner, std::string node) {
+/// Rewrites the node's ACL unchanged, and returns its new stat. nullopt: lost a race, so retry.
+asio::awaitable<std::optional<client::Stat>> raise_aversion(client::Handle owner, std::string node) {
     auto [error, found] = co_await owner.get_acl(node, kAsValue);
     if (!error) {
         const auto [refused, stat] = co_await owner.set_acl(node, found.acl, kAsValue);
-        if (!refused) co_return stat.aversion;
+        if (!refused) co_return stat;
         error = refused;
     }
     throw_unless_raced(error);
@@ -124,7 +127,7 @@ asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner
 
 asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string path, recipes::Purpose purpose,
                                             WorkerName worker, recipes::LockOptions options) {
-    std::string created;
+    client::Created created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await contenders_of(owner, path, worker);
         if (own.empty()) {
@@ -136,50 +139,52 @@ asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string pa
             const auto [error, results] = co_await owner.multi(removal, kAsValue);
             throw_unless_raced(error);
         } else {
-            if (own.front().contender == created) co_return LockClaim(created, 0);
-            const auto aversion = co_await raise_aversion(owner, own.front().contender);
-            if (aversion) co_return LockClaim(own.front().contender, *aversion);
+            if (own.front().contender == created.path) co_return LockClaim(created);
+            const auto stat = co_await raise_aversion(owner, own.front().contender);
+            if (stat) co_return LockClaim(client::Created{own.front().contender, *stat});
         }
     }
     recipes::fail(client::Errc::kConnectionLoss);
 }
 
-asio::awaitable<bool> LockClaim::withdraw(client::Handle client, recipes::QueuePlace place) const {
+asio::awaitable<bool> LockClaim::withdraw(client::Handle client, wire::Place place) const {
     if (place.blocker.empty()) co_return true;
     const client::ReadOptions latest{.linearizable = true};
     const auto stat = co_await client.exists(node(), latest);
-    if (!stat || stat->aversion != aversion_) co_return true;
+    if (!stat || stat->aversion != node_.stat.aversion) co_return true;
     client::Multi removal;
-    add_removal(removal.check(place.blocker), {node_, place.twin});
+    const auto path = znode::parent_path(node());
+    add_removal(removal.check(recipes::child_of(path, place.blocker)),
+                {node(), recipes::path_in_queue(path, place.twin)});
     const auto [error, results] = co_await client.multi(removal, kAsValue);
     throw_unless_raced(error);
     co_return !error;
 }
 
-asio::awaitable<void> LockClaim::leave(client::Handle owner, bool is_behind) const {
+asio::awaitable<void> LockClaim::leave(client::Handle owner) const {
     const auto stat = co_await owner.exists(node());
-    if (stat && stat->aversion == aversion_ && (aversion_ == 0 || is_behind))
+    if (stat && stat->aversion == 0 && node_.stat.aversion == 0)
         co_await release_lock(owner, std::string(znode::parent_path(node())), stat->czxid);
 }
 
 asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker) {
     auto outcome = WaitEnded::kNoNode;
+    co_await owner.sync(path);
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await contenders_of(owner, path, worker);
         if (own.empty() && (worker || outcome == WaitEnded::kYes)) co_return outcome;
-        const auto queue = co_await recipes::read_contenders(owner, path);
+        const std::string name(own.empty() ? "" : znode::base_name(own.back().contender));
+        const auto place = co_await recipes::read_place(owner, path, name);
         if (own.empty()) {  // a caller that names no worker may mean the one that holds
             const auto all = co_await own_contenders(owner, path);
-            const bool holds = !all.empty() && wire::place_of(queue, znode::base_name(all.front().contender)) == 0U;
-            co_return holds ? WaitEnded::kHolds : outcome;
+            co_return !all.empty() && znode::base_name(all.front().contender) == place.holder ? WaitEnded::kHolds
+                                                                                              : outcome;
         }
-        const auto index = wire::place_of(queue, znode::base_name(own.back().contender));
-        if (!index) continue;
-        const auto* blocker = wire::blocker_of(queue, *index);
-        if (blocker == nullptr) co_return WaitEnded::kHolds;
+        if (place.state == wire::Place::State::kGone) continue;
+        if (place.blocker.empty()) co_return WaitEnded::kHolds;
         outcome = WaitEnded::kYes;
         client::Multi removal;
-        add_removal(removal.check(recipes::child_of(path, blocker->name)), own.back());
+        add_removal(removal.check(recipes::child_of(path, place.blocker)), own.back());
         const auto [error, results] = co_await owner.multi(removal, kAsValue);
         throw_unless_raced(error);
     }
@@ -193,9 +198,15 @@ asio::awaitable<bool> release_lock(client::Handle owner, std::string path, Zxid 
         client::Multi removal;
         for (const auto& nodes : own) {
             const auto stat = co_await owner.exists(nodes.contender);
-            if (stat && stat->czxid == token) add_removal(removal, nodes);
+            if (!stat || stat->czxid != token) continue;
+            add_removal(removal, nodes);
+            break;
         }
-        if (removal.empty()) co_return found;
+        if (removal.empty() && attempt > 0) co_return found;
+        if (removal.empty()) {
+            co_await owner.sync(path);
+            continue;
+        }
         found = true;
         const auto [error, results] = co_await owner.multi(removal, kAsValue);
         if (!error) co_return true;

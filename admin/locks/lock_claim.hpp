@@ -35,17 +35,17 @@ public:
                                                                  recipes::Purpose purpose, WorkerName worker,
                                                                  recipes::LockOptions options);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
-    [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, recipes::QueuePlace place) const;
+    [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, wire::Place place) const;
     /// For a caller that may not read the queue. Deletes the node, unless an earlier request may have been granted it.
-    [[nodiscard]] boost::asio::awaitable<void> leave(client::Handle owner, bool is_behind) const;
+    [[nodiscard]] boost::asio::awaitable<void> leave(client::Handle owner) const;
 
-    [[nodiscard]] const std::string& node() const { return node_; }
+    [[nodiscard]] const std::string& node() const { return node_.path; }
+    [[nodiscard]] Zxid token() const { return node_.stat.czxid; }
 
 private:
-    LockClaim(std::string node, std::int32_t aversion) : node_(std::move(node)), aversion_(aversion) {}
+    explicit LockClaim(client::Created node) : node_(std::move(node)) {}
 
-    std::string node_;
-    std::int32_t aversion_;
+    client::Created node_;  // its stat is from when it was claimed
 };
 
 /// Deletes the session's node that has this fencing token. Returns false if there was none.

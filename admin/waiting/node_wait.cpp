@@ -14,6 +14,7 @@ void NodeWait::watch(std::vector<std::string> paths, WaitsFor watched) {
     paths_ = std::move(paths);
     watched_ = watched;
     subscriptions_.clear();
+    subscribed_ = false;
 }
 
 void NodeWait::subscribe() {
@@ -37,7 +38,7 @@ boost::asio::awaitable<NodeWait::Outcome> NodeWait::next(http::Exchange::Clock::
     if (exchange.must_answer()) co_return Outcome::kInterrupted;
     if (!permit_) permit_ = services_.capacity.try_acquire(use_);
     if (!permit_) co_return Outcome::kRefused;
-    if (subscriptions_.empty()) {
+    if (!std::exchange(subscribed_, true)) {
         subscribe();
         co_return Outcome::kLookAgain;
     }

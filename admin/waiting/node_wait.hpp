@@ -1,4 +1,5 @@
-// One request's wait for a change of some nodes: a long poll, or a request for a lock.
+// One request's wait for a change of some nodes: a long poll, or a request for a lock, which names no node and
+// wakes its exchange itself.
 //
 // Use       Look at the nodes with a query. While they are not as wanted, call next() and look again. A request that
 //           never calls it takes no permit and sets no watch.
@@ -49,6 +50,7 @@ private:
     http::Capacity::Use use_;
     std::vector<std::string> paths_;
     WaitsFor watched_ = WaitsFor::kData;
+    bool subscribed_ = false;
     http::Permit permit_;
     WaitList::Entry role_entry_;
     std::vector<NodeWatches::Subscription> subscriptions_;

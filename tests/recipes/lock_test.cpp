@@ -6,7 +6,7 @@
 #include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
-#include "wire/contenders.hpp"
+#include "wire/place_request.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
@@ -67,7 +67,8 @@ asio::awaitable<std::vector<std::unique_ptr<Contestant>>> make_contestants(const
 asio::awaitable<std::size_t> queue_length(Client& client) {
     const auto [error, children] = co_await client.children("/lock", {}, as_value);
     const auto has_twin = [](const wire::Contender& contender) { return !contender.twin.empty(); };
-    co_return children.names.size() - std::ranges::count_if(wire::parse_contenders(children.names), has_twin);
+    co_return children.names.size() -
+        std::ranges::count_if(wire::ContenderQueue(children.names).contenders(), has_twin);
 }
 
 asio::awaitable<void> await_queue_length(Client& client, std::size_t length) {
@@ -426,7 +427,7 @@ TEST_CASE("a grant is lost with either of its two nodes, and the other one goes"
         Lock lock(client, "/lock");
         const auto grant = co_await lock.acquire();
         const auto children = co_await client.children("/lock");
-        const auto contender = wire::parse_contenders(children.names).at(0);
+        const auto contender = wire::ContenderQueue(children.names).contenders().at(0);
         const auto deleted = "/lock/" + (of_twin ? contender.twin : contender.name);
         co_await client.remove(deleted);
         co_await eventually([&] { return grant.state() == GrantState::kLost; });
@@ -519,7 +520,7 @@ TEST_CASE("a twin makes way for the contenders of kazoo and Go that are ahead of
         client.drop_connection();
         co_await until_idle(client);
         const auto children = co_await client.children("/lock");
-        const auto own = wire::parse_contenders(children.names).at(1);
+        const auto own = wire::ContenderQueue(children.names).contenders().at(1);
         CHECK(own.number == 1);
         CHECK((kazoo ? own.twin.ends_with("__lock__0000000001") : own.twin.empty()));
         co_await client.remove(ahead.path);
@@ -528,7 +529,8 @@ TEST_CASE("a twin makes way for the contenders of kazoo and Go that are ahead of
     });
 }
 
-TEST_CASE("a contender needs four requests for its turn, two to watch its nodes, and one to leave", "[lock]") {
+TEST_CASE("a contender needs two requests for its turn, or four if it lists, and three more until it has left",
+          "[lock]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto contestants = co_await make_contestants(site, 2);
@@ -537,22 +539,25 @@ TEST_CASE("a contender needs four requests for its turn, two to watch its nodes,
         client::Multi probe;
         const auto created = co_await waiter.multi(probe.create("/probe"));
         const unsigned for_stat = created.at(0).stat.czxid == Zxid{} ? 1 : 0;  // as with ZooKeeper 3.8.0
+        const auto place = co_await waiter.place("/lock", "", {}, asio::use_awaitable);
+        const bool lists = wire::Decoder(place).get_int() != wire::kPlaceTag;
+        const unsigned for_turn = lists ? 4 : 2;
         const auto before = waiter.counters();
         const auto answers = [&] { return waiter.counters().answers - before.answers - for_stat; };
         Grant grant;
         const auto wait = [&]() -> asio::awaitable<void> {
             grant = co_await contestants[1]->lock.acquire();
-            CHECK(waiter.counters().requests - before.requests - for_stat == 4);
+            CHECK(waiter.counters().requests - before.requests - for_stat == for_turn);
         };
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
-        co_await eventually([&] { return answers() == 3; });
+        co_await eventually([&] { return answers() == (lists ? 3 : 2); });
         co_await first.release();
         co_await tasks.join();
-        co_await eventually([&] { return answers() == 6; });
+        co_await eventually([&] { return answers() == for_turn + 2; });  // to watch its nodes
         co_await grant.release();
         co_await waiter.sync();
-        CHECK(answers() == 7 + 1);
+        CHECK(answers() == for_turn + 3 + 1);
     });
 }
 
