@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "wire/connect.hpp"
+#include "wire/place_request.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -106,8 +107,9 @@ void Client::lose(std::string_view why) {
     tell([&](Checker& checker) { checker.on_client_disconnected(id_); });
     const auto lost = std::ranges::find_if(asked_, [](const Waiting& one) { return expects_txn(one.request.op); });
     locker_.on_connection_lost();
+    contender_.on_connection_lost();
     if (lost != asked_.end() && lost->request.op != OpCode::kCloseSession && lost->request.path != Locker::kPath &&
-        stage_.random.coin()) {
+        lost->request.path != Contender::kPath && stage_.random.coin()) {
         again_ = lost->request;
         stage_.faults.add(Fault::kResent);
     }
@@ -130,6 +132,7 @@ void Client::forget_session() {
     password_ = {};
     watches_.clear();
     locker_ = {};
+    contender_ = {};
     timeout_ms_ = options_.timeout_ms;
     tell([&](Checker& checker) { checker.on_client_lost_session(id_); });
 }
@@ -175,6 +178,8 @@ void Client::think() {
     const bool wanders = servers_.size() > 1 && !options_.pinned && !probing_ && phase_ == Phase::kOpen;
     if (wanders && stage_.random.per_mille(kWanders)) return move_on();
     if (probing_) return ask(Workload::probe());
+    if (options_.mix.queues != 0 && stage_.random.per_mille(options_.mix.queues))
+        if (const auto about_queue = contender_.next(stage_.random)) return ask(*about_queue);
     const auto about_lock = stage_.random.per_mille(options_.mix.locks) ? locker_.next(stage_.random) : std::nullopt;
     ask(about_lock ? *about_lock : workload_.next());
 }
@@ -221,6 +226,11 @@ void Client::on_bytes(std::string_view bytes) {
 
 void Client::take(std::string_view frame) {
     const auto heard = decode_heard(frame);
+    if (heard.event && wire::is_lock_event(heard.event->type)) {
+        stage_.trace.event("client {} sees event {} {}", id_, static_cast<int>(heard.event->type), heard.event->path);
+        zxid_seen_ = std::max(zxid_seen_, heard.header.zxid);
+        return contender_.on_event(heard.event->type);
+    }
     if (heard.event) return take_event(*heard.event, heard.header.zxid == kZxidUnknown);
     if (heard.header.xid != kXidLogin) take_reply(heard.header, heard.body);
 }
@@ -252,6 +262,7 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
 
 void Client::learn(const ClientRequest& asked, ErrorCode error, std::string_view body) {
     if (asked.path == Locker::kPath) return locker_.on_reply(session_, asked.op, error, body);
+    if (asked.path == Contender::kPath) return contender_.on_reply(asked.op, error, body);
     watches_.learn(asked, error);
     if (error != ErrorCode::kOk) return;
     switch (asked.op) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "tests/sim/client_protocol.hpp"
+#include "tests/sim/contender.hpp"
 #include "tests/sim/link.hpp"
 #include "tests/sim/locker.hpp"
 #include "tests/sim/oracle.hpp"
@@ -107,6 +108,7 @@ private:
     Link link_;
     Workload workload_;
     Locker locker_;
+    Contender contender_;
 
     Phase phase_ = Phase::kAway;
     std::uint64_t attempt_ = 0;

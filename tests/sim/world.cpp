@@ -135,10 +135,11 @@ World::World(const WorldOptions& options)
     if (options.racing_reads) course_ = seconds(2);
     std::vector<Server*> addresses;
     for (auto& server : servers_) addresses.push_back(server.get());
-    const auto clients = 1 + random.below(options.reconfigures ? 3 : 8);
+    const auto clients = (options.queues ? 4 : 1) + random.below(options.reconfigures ? 3 : 8);
     for (ClientId id = 0; id < clients; ++id) {
         auto client_options = drawn_client(random, course_);
         client_options.mix.open_acls = options.reconfigures;
+        client_options.mix.queues = options.queues ? 800 : 0;
         client_options.mix.bulk = options.crowded;
         client_options.mix.keeper = options.seed % 3 == 2;
         if (options.aged) client_options.xid_last = INT32_MAX - static_cast<Xid>(random.below(100));

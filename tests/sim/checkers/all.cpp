@@ -13,6 +13,7 @@
 #include "tests/sim/checkers/lock.hpp"
 #include "tests/sim/checkers/monotone.hpp"
 #include "tests/sim/checkers/order.hpp"
+#include "tests/sim/checkers/places.hpp"
 #include "tests/sim/checkers/session_order.hpp"
 #include "tests/sim/checkers/sessions.hpp"
 #include "tests/sim/checkers/stuck.hpp"
@@ -44,6 +45,7 @@ Checkers checkers_of_world(const Stage& stage, Duration tick) {
 Checkers checkers_of_server(const core::Options& options, Random& random, const History& history) {
     Checkers checkers;
     checkers.push_back(std::make_unique<WatchesChecker>(history));
+    checkers.push_back(std::make_unique<PlacesChecker>());
     checkers.push_back(std::make_unique<AnswersChecker>());
     checkers.push_back(std::make_unique<BoundsChecker>(options));
     checkers.push_back(std::make_unique<WorkChecker>(options));

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "tests/sim/model.hpp"
+#include "wire/place_request.hpp"
 
 #include <fmt/format.h>
 
@@ -54,6 +55,7 @@ void WatchesChecker::on_committed(const Committed& committed, const Model&) {
 
 void WatchesChecker::on_event(ConnectionId id, Zxid zxid, const wire::WatcherEvent& event, const Asked* next,
                               const Model& model) {
+    if (wire::is_lock_event(event.type)) return;  // I-PLACE
     auto& connection = connections_[id];
     const bool sets_watches = next && next->op == OpCode::kSetWatches2;
     const bool catching_up = zxid == kZxidUnknown || sets_watches;
