@@ -3,7 +3,15 @@
 #include "client/random_id.hpp"
 #include "recipes/own_node.hpp"
 #include "recipes/paths.hpp"
+#include "recipes/rivals.hpp"
 #include "recipes/waiting.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include <algorithm>
+#include <memory>
+#include <vector>
 
 namespace zabd::recipes {
 
@@ -20,12 +28,59 @@ std::int32_t next_version(std::int32_t version) {
 
 }  // namespace
 
+/// The ephemeral node that traced changes create or set. Its version counts them.
+struct SharedValue::Marker {
+    OwnNode node;
+    std::int32_t version = 0;
+};
+
 /// One attempt to replace the data of a certain version.
 struct SharedValue::Attempt {
     std::int32_t version;
     const std::string& data;
-    std::string marker{};  // path of the ephemeral node of a traced change; else empty
-    SessionId session{};   // the session that would own the marker
+    SessionId session;                             // that would own a new marker
+    std::string marker{};                          // its path, if the change is traced
+    std::optional<std::int32_t> marker_version{};  // before the attempt; nullopt: the attempt creates the marker
+};
+
+/// What the updates of one client at one path know about rivals. It is forgotten soon after the last update.
+///
+/// A conflict lengthens the pauses, and a success shortens them. So they settle where most attempts succeed, whatever
+/// the number of rivals. They count in attempts, so that they fit a fast disk as well as a distant leader.
+class SharedValue::Contention {
+public:
+    [[nodiscard]] bool has_rivals() const { return !has_passed(calm_at_); }
+
+    [[nodiscard]] Duration pause_after_conflict(Duration attempt) {
+        calm_at_ = Deadline::clock::now() + kPauseMax;
+        fastest_ = std::min(fastest_, attempt);
+        // Long pauses grow slowly. A client among few rivals gets there too, by a run of bad luck.
+        attempts_ = std::min(attempts_ * (attempts_ < kAttemptsMany ? 2 : 1.4), kAttemptsMax);
+        return random_up_to(std::min(std::chrono::duration_cast<Duration>(fastest_ * attempts_), kPauseMax));
+    }
+    void succeeded(Duration attempt) {
+        fastest_ = std::min(fastest_, attempt);
+        attempts_ = std::max(attempts_ * 7 / 8, kAttemptsMin);
+    }
+
+    [[nodiscard]] std::optional<Marker> take_marker() {
+        if (markers_.empty()) return std::nullopt;
+        auto marker = std::move(markers_.back());
+        markers_.pop_back();
+        return marker;
+    }
+    void keep(Marker marker) { markers_.push_back(std::move(marker)); }
+
+private:
+    static constexpr Duration kPauseMax = std::chrono::seconds(5);
+    static constexpr double kAttemptsMin = 2;
+    static constexpr double kAttemptsMany = 128;
+    static constexpr double kAttemptsMax = 16'384;
+
+    double attempts_ = kAttemptsMin;  // the longest pause
+    Duration fastest_ = kPauseMax;    // of the attempts
+    Deadline calm_at_{};
+    std::vector<Marker> markers_;  // that no update uses now
 };
 
 asio::awaitable<std::optional<VersionedValue>> SharedValue::find() {
@@ -68,42 +123,55 @@ asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const Versio
         const auto stored = co_await find_or_create();
         if (stored.data != before.data) co_return std::nullopt;
     }
-    co_return co_await replace(before, std::move(data));
+    std::optional<Marker> marker;
+    co_return co_await replace(before, std::move(data), marker);
 }
 
-asio::awaitable<std::optional<VersionedValue>> SharedValue::replace(const VersionedValue& before, std::string data) {
-    Attempt attempt{.version = before.version, .data = data};
-    OwnNode marker;  // deletes the marker on every way out of this function
-    if (options_.traced) {
-        attempt.marker = child_of(path_, "_c_" + client::random_id());
-        marker = OwnNode(client_, {.path = attempt.marker, .stat = {}});
-    }
+/// Uses `marker` if there is one. Afterwards that owns the marker that exists or may exist.
+asio::awaitable<std::optional<VersionedValue>> SharedValue::replace(const VersionedValue& before, std::string data,
+                                                                    std::optional<Marker>& marker) {
     for (;;) {
+        Attempt attempt{.version = before.version, .data = data, .session = client_.session_id()};
+        if (options_.traced)
+            attempt.marker = marker ? marker->node.path() : child_of(path_, "_c_" + client::random_id());
+        if (marker) attempt.marker_version = marker->version;
         const auto error = co_await write(attempt);
+        if (error == Errc::kBadVersion) co_return std::nullopt;
+        const bool in_doubt = client::may_have_been_applied(error);
+        if (options_.traced && !marker && (!error || in_doubt))
+            marker = Marker{OwnNode(client_, {.path = attempt.marker, .stat = {}})};
+
         auto outcome = error ? Outcome::kConflict : Outcome::kApplied;
-        if (client::may_have_been_applied(error)) {
+        if (in_doubt) {
             outcome = co_await find_outcome(attempt);
-        } else if (co_await retry_in_new_session(client_, error)) {
-            outcome = Outcome::kNotApplied;
-        } else if (error != Errc::kBadVersion && error != Errc::kNoNode) {
-            throw_if(error, path_);
+        } else if (error) {
+            // An old marker may be the cause: it has gone with its session, or its ACL forbids writing.
+            const bool renewed = co_await retry_in_new_session(client_, error);
+            if (renewed || marker) outcome = Outcome::kNotApplied;
+            if (outcome == Outcome::kConflict && error != Errc::kNoNode) fail(error, path_);
         }
-        if (outcome == Outcome::kUnknown) throw_if(error, path_);
+        if (outcome == Outcome::kApplied) {
+            if (attempt.marker_version) marker->version = next_version(marker->version);
+            co_return VersionedValue{.data = std::move(data), .version = next_version(before.version)};
+        }
+        marker.reset();
+        if (outcome == Outcome::kUnknown) fail(error, path_);
         if (outcome == Outcome::kConflict) co_return std::nullopt;
-        if (outcome == Outcome::kApplied) break;
     }
-    co_return VersionedValue{.data = std::move(data), .version = next_version(before.version)};
 }
 
-asio::awaitable<client::Client::error_code> SharedValue::write(Attempt& attempt) {
-    attempt.session = client_.session_id();
+asio::awaitable<client::Client::error_code> SharedValue::write(const Attempt& attempt) {
     if (attempt.marker.empty()) {
         const auto [error, stat] = co_await client_.set(path_, attempt.data, {.version = attempt.version}, as_value);
         co_return error;
     }
     client::Multi multi;
-    multi.set(path_, attempt.data, attempt.version)
-        .create(attempt.marker, {}, with_acl(options_.acl, CreateMode::kEphemeral));
+    multi.set(path_, attempt.data, attempt.version);
+    if (attempt.marker_version) {
+        multi.set(attempt.marker, {});
+    } else {
+        multi.create(attempt.marker, {}, with_acl(options_.acl, CreateMode::kEphemeral));
+    }
     const auto [error, results] = co_await client_.multi(multi, {}, as_value);
     co_return error;
 }
@@ -112,9 +180,9 @@ asio::awaitable<SharedValue::Outcome> SharedValue::find_outcome(const Attempt& a
     if (!attempt.marker.empty()) {
         const auto [unknown, marker] = co_await client_.exists(attempt.marker, {.linearizable = true}, as_value);
         if (unknown) co_return Outcome::kUnknown;
-        if (marker) co_return Outcome::kApplied;
+        if (marker) co_return marker->version == attempt.marker_version ? Outcome::kNotApplied : Outcome::kApplied;
         // If the session has expired, the marker is deleted with it. Then a missing marker proves nothing.
-        if (client_.session_id() == attempt.session) co_return Outcome::kNotApplied;
+        if (!attempt.marker_version && client_.session_id() == attempt.session) co_return Outcome::kNotApplied;
     }
     const auto [missing, node] = co_await client_.get(path_, {.linearizable = true}, as_value);
     if (missing) co_return Outcome::kUnknown;
@@ -130,12 +198,26 @@ asio::awaitable<VersionedValue> SharedValue::set(std::string data) {
 }
 
 asio::awaitable<SharedValue::Change> SharedValue::update(Next next) {
+    const auto executor = co_await asio::this_coro::executor;
+    const auto contention = std::static_pointer_cast<Contention>(
+        client_.keeper_of("value " + path_, [] { return std::make_shared<Contention>(); }));
+    auto marker = options_.traced ? contention->take_marker() : std::nullopt;
     for (;;) {
+        const auto began = Deadline::clock::now();
         auto before = co_await find_or_create();
         auto data = next(before.data);
         if (!data) co_return Change{.before = before, .after = before};
-        auto after = co_await replace(before, *std::move(data));
-        if (after) co_return Change{.before = std::move(before), .after = *std::move(after)};
+        auto after = co_await replace(before, *std::move(data), marker);
+        if (after) {
+            contention->succeeded(Deadline::clock::now() - began);
+            if (contention->has_rivals()) {
+                if (marker) contention->keep(*std::move(marker));
+                linger(client_, executor, contention);
+            }
+            co_return Change{.before = std::move(before), .after = *std::move(after)};
+        }
+        asio::steady_timer pause(executor, contention->pause_after_conflict(Deadline::clock::now() - began));
+        co_await pause.async_wait(asio::use_awaitable);
     }
 }
 

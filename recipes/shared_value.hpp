@@ -7,6 +7,8 @@
 // Rules     Changes are optimistic: each one names the version on which it is based, and is applied only to that
 //           version. So no change is lost, and of several simultaneous changes one succeeds each time. A read sees
 //           every change that had returned before it.
+// Bounds    After a conflict, update() and set() pause for a random time of at most 5 s. The pauses adapt, so that most
+//           attempts succeed, however many clients write.
 // Errors    If the reply to a change is lost, the client reads the node again. If data or version show that the change
 //           was not applied, the client tries again or reports a conflict. Otherwise it cannot tell its own change from
 //           an equal change by another client, and throws the error (client::may_have_been_applied()).
@@ -14,7 +16,8 @@
 //
 // - With `traced`, each change also creates an ephemeral `_c_<id>` below the node, in the same transaction, and deletes
 //   it in the background. This marks the client's own changes, so a change fails with an unknown outcome only if the
-//   session ends before the client has found out.
+//   session ends before the client has found out. While clients contend, a client's changes in quick succession set the
+//   same node, and so need no transaction to delete it.
 // - To watch the value, use config_watch.hpp on the same path.
 #pragma once
 
@@ -38,7 +41,7 @@ struct VersionedValue {
 
 struct SharedValueOptions {
     std::string seed{};     // the value of a node that has to be created
-    bool traced = false;    // see the opening comment; each change then costs two more writes
+    bool traced = false;    // see the opening comment; a change then costs up to two transactions
     client::AclList acl{};  // of the nodes that it creates; empty: the client's default
 };
 
@@ -69,11 +72,14 @@ public:
 
 private:
     enum class Outcome : std::uint8_t { kApplied, kNotApplied, kConflict, kUnknown };
+    struct Marker;
     struct Attempt;
+    class Contention;
 
     boost::asio::awaitable<VersionedValue> find_or_create();
-    boost::asio::awaitable<std::optional<VersionedValue>> replace(const VersionedValue& before, std::string data);
-    boost::asio::awaitable<client::Client::error_code> write(Attempt& attempt);
+    boost::asio::awaitable<std::optional<VersionedValue>> replace(const VersionedValue& before, std::string data,
+                                                                  std::optional<Marker>& marker);
+    boost::asio::awaitable<client::Client::error_code> write(const Attempt& attempt);
     boost::asio::awaitable<Outcome> find_outcome(const Attempt& attempt);
 
     client::Handle client_;

@@ -1,5 +1,7 @@
 #include "recipes/counter.hpp"
 
+#include "client/blocking.hpp"
+#include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
 
@@ -17,8 +19,8 @@ namespace {
 
 constexpr int kAdditions = 40;
 
-asio::awaitable<void> count_up(Client& client, std::set<std::int64_t>& seen) {
-    Counter counter(client, "/counter");
+asio::awaitable<void> count_up(Client& client, std::set<std::int64_t>& seen, bool traced = false) {
+    Counter counter(client, "/counter", {.traced = traced});
     for (int i = 0; i < kAdditions; ++i) {
         const auto change = co_await counter.add(1);
         CHECK(change.after == change.before + 1);
@@ -127,6 +129,46 @@ TEST_CASE("a counter that cannot go on says so, and stays what it was", "[counte
         co_await expect_error(text, 1, Errc::kMarshallingError);
         const auto node = co_await client.get("/text");
         CHECK(node.data == "seven");
+    });
+}
+
+TEST_CASE("an addition takes few attempts, however many clients add", "[counter]") {
+    constexpr int kAdders = 20;
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        std::vector<Client> clients;
+        for (int i = 0; i < kAdders; ++i) clients.push_back(co_await site.connect());
+        std::set<std::int64_t> seen;
+        Tasks tasks(co_await asio::this_coro::executor);
+        for (auto& client : clients) tasks.start(count_up(client, seen, /*traced=*/true));
+        co_await tasks.join();
+        CHECK(seen.size() == kAdders * kAdditions);
+        std::uint64_t requests = 0;
+        for (const auto& client : clients) requests += client.counters().requests;
+        CHECK(requests / seen.size() < 6);  // an attempt has two
+        co_await until_children(clients.front(), "/counter", 0);
+    });
+}
+
+TEST_CASE("a traced change that reuses its marker is made once although a request or its reply is lost", "[counter]") {
+    const auto fault = GENERATE(Cable::Fault::kLoseRequest, Cable::Fault::kLoseReply);
+    const Site site;
+    client::BlockingClient rival(site.connection_string());
+    run([&]() -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        Cable cable(executor);
+        Client client(executor, site.connection_string_at(cable.address()));
+        SharedValue value(client, "/value", {.traced = true});
+        int calls = 0;
+        const SharedValue::Next next = [&](const std::string& data) {
+            if (++calls == 1) rival.set("/value", "r");  // a conflict, after which markers are kept
+            if (calls == 3) cable.strike(1, fault);
+            return data + "x";
+        };
+        for (int i = 0; i < 3; ++i) co_await value.update(next);
+        const auto last = co_await value.get();
+        CHECK(last.data == "rxxx");
+        co_await until_children(client, "/value", 0);
     });
 }
 
