@@ -46,6 +46,8 @@ public:
     void discard(client::Watch watch = {}) noexcept;
     /// Deletes the node, and returns when it is gone. Cancelling ends the wait, not the deletion. Errors: kNoAuth.
     boost::asio::awaitable<void> remove(client::Watch watch = {});
+    /// Call it after a transaction of the caller has deleted the node.
+    void forget() { client_.reset(); }
 
 private:
     boost::asio::awaitable<void> removal(client::Watch watch);

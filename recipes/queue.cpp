@@ -1,13 +1,16 @@
 #include "recipes/queue.hpp"
 
 #include "recipes/attempts.hpp"
+#include "recipes/lock_queue.hpp"
 #include "recipes/paths.hpp"
+#include "recipes/queue_finder.hpp"
+#include "recipes/queue_line.hpp"
 #include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
 
+#include <boost/asio/this_coro.hpp>
+
 #include <algorithm>
-#include <iterator>
-#include <set>
 #include <type_traits>
 #include <utility>
 
@@ -25,8 +28,45 @@ std::int64_t ms_since_1970(system_clock::time_point due) {
     return std::chrono::ceil<client::Millis>(due.time_since_epoch()).count();
 }
 
-/// Rounded down.
-std::int64_t ms_now() { return std::chrono::floor<client::Millis>(system_clock::now().time_since_epoch()).count(); }
+/// Consumers of different forms wait for different entries.
+std::string line_path_of(const std::string& path, QueueForm form) {
+    return path + (form == QueueForm::kPlain ? "" : form == QueueForm::kDelay ? "-delay" : "-priority") + "-waiters";
+}
+
+/// How long a consumer waits in line before it looks whether the line moves. All together look about twice a second.
+Duration patience_among(std::size_t clients) {
+    return client::Millis(250) + random_up_to(std::chrono::seconds(clients));
+}
+
+/// What a consumer sees while it is not its turn.
+class StallDetector {
+public:
+    void note(const QueueSight& sight, bool has_turn) {
+        has_enough_ = sight.has_enough;
+        const auto name = sight.entry && !has_turn ? sight.entry->name : std::string();
+        if (std::exchange(free_, name) != name) stalled_at_ = name.empty() ? kNever : deadline_in(kStallTime);
+    }
+
+    /// The same entry has been free for so long that the first consumer must hang.
+    [[nodiscard]] bool is_stalled() const { return has_passed(stalled_at_); }
+
+    /// After the deadline, a call goes on only while there is an entry. So it then looks often, unless one will be left.
+    Deadline next_look(Deadline deadline) {
+        if (has_enough_) deadline = std::max(deadline, deadline_in(kOvertimeMax));
+        if (!has_passed(deadline)) return std::min(deadline, stalled_at_);
+        overtime_ = std::min(2 * overtime_, kOvertimeMax);
+        return deadline_in(overtime_);
+    }
+
+private:
+    static constexpr client::Millis kStallTime{1'000};
+    static constexpr client::Millis kOvertimeMax = kReplyGrace / 2;  // or the server would seem unreachable
+
+    bool has_enough_ = false;
+    std::string free_;
+    Deadline stalled_at_ = kNever;
+    client::Millis overtime_{10};
+};
 
 }  // namespace
 
@@ -65,103 +105,97 @@ asio::awaitable<std::string> QueueProducer::put_entry(Messages messages, QueueFo
 // --- consumer ---
 
 QueueConsumer::QueueConsumer(const client::Handle& client, std::string path, QueueOptions options)
-    : client_(client), path_(std::move(path)), options_(std::move(options)), watch_(client.make_watch()) {
+    : client_(client), path_(std::move(path)), options_(std::move(options)) {
     if (options_.lock_path.empty()) options_.lock_path = path_ + "-locks";
 }
 
-asio::awaitable<Messages> QueueConsumer::take() { return value_of(wait_for_entry(&QueueConsumer::try_take, kNever)); }
+QueueConsumer::QueueConsumer(QueueConsumer&&) noexcept = default;
+QueueConsumer& QueueConsumer::operator=(QueueConsumer&&) noexcept = default;
+QueueConsumer::~QueueConsumer() = default;
+
+asio::awaitable<Messages> QueueConsumer::take() { return value_of(get_entry(&QueueConsumer::try_take, kNever)); }
 
 asio::awaitable<std::optional<Messages>> QueueConsumer::take_for(client::Millis timeout) {
-    return wait_for_entry(&QueueConsumer::try_take, deadline_in(timeout));
+    return get_entry(&QueueConsumer::try_take, deadline_in(timeout));
 }
 
-asio::awaitable<QueueClaim> QueueConsumer::claim() {
-    return value_of(wait_for_entry(&QueueConsumer::try_claim, kNever));
-}
+asio::awaitable<QueueClaim> QueueConsumer::claim() { return value_of(get_entry(&QueueConsumer::try_claim, kNever)); }
 
 asio::awaitable<std::optional<QueueClaim>> QueueConsumer::claim_for(client::Millis timeout) {
-    return wait_for_entry(&QueueConsumer::try_claim, deadline_in(timeout));
+    return get_entry(&QueueConsumer::try_claim, deadline_in(timeout));
+}
+
+void QueueConsumer::prepare_finder(bool claims) {
+    if (finder_ && finder_->layout().has_claims() == claims) return;
+    const auto make = options_.form == QueueForm::kPlain ? make_queue_cursor : make_queue_mirror;
+    finder_ = make(client_, {.form = options_.form,
+                             .path = path_,
+                             .lock_path = claims ? options_.lock_path : "",
+                             .line_path = line_path_of(path_, options_.form),
+                             .acl = options_.acl});
 }
 
 template <class Got>
-asio::awaitable<std::optional<Got>> QueueConsumer::wait_for_entry(Attempt<Got> attempt, Deadline deadline) {
-    for (;;) {
-        if (needs_listing()) {
-            co_await unless_unreachable(client_, deadline, list(std::is_same_v<Got, QueueClaim>, deadline));
-            if (!listed_) co_return std::nullopt;
+asio::awaitable<std::optional<Got>> QueueConsumer::get_entry(Attempt<Got> attempt, Deadline deadline) {
+    prepare_finder(std::is_same_v<Got, QueueClaim>);
+    const auto executor = co_await asio::this_coro::executor;
+    PlaceInLine place(client_, executor, finder_->layout().line_path);
+    for (bool lost = false;; lost = true) {
+        const auto entry = co_await unless_unreachable(client_, deadline, wait_for_entry(place, deadline, lost));
+        if (!entry) co_return std::nullopt;
+        auto trying = (this->*attempt)(*entry, place.departure());
+        auto got = co_await std::move(trying);
+        if (!got) continue;
+        finder_->got_entry();
+        place.served();
+        co_return got;
+    }
+}
+
+/// Returns a free entry in this call's turn. `lost`: a rival was faster at the last one.
+asio::awaitable<std::optional<FreeEntry>> QueueConsumer::wait_for_entry(PlaceInLine& place, Deadline deadline,
+                                                                        bool lost) {
+    if (lost) co_await line_up(place);
+    StallDetector stall;
+    bool woken = false;
+    for (auto next_look = deadline;; next_look = stall.next_look(deadline)) {
+        if (!place.has_turn()) {
+            finder_->stand_back();
+            co_await place.wait_for_turn(next_look, patience_among(clients_in_line_));
         }
-        while (!entries_.empty() && front_is_due()) {
-            // Remove the entry from the list only after the attempt. If the attempt throws, there will be no event that
-            // would bring the entry back into the list.
-            const auto entry = entries_.front();
-            auto got = co_await (this->*attempt)(entry);
-            entries_.pop_front();
-            if (got) co_return got;
+        auto sight = co_await finder_->look(deadline);
+        if (sight.clients_in_line > 0) clients_in_line_ = sight.clients_in_line;
+        if (!sight.entry && has_passed(deadline)) co_return std::nullopt;
+        stall.note(sight, place.has_turn());
+        if (sight.clients_in_line > 0 || (woken && sight.outrun)) {
+            const bool lined_up = co_await line_up(place);
+            if (lined_up) continue;
         }
-        const bool stale = co_await wait_until_stale(watch_, std::min(deadline, front_due()));
-        if (stale) listed_ = false;
-        if (!stale && has_passed(deadline)) co_return std::nullopt;
-    }
-}
-
-/// A plain queue need not be listed again before all known entries were tried: newer entries come after them.
-bool QueueConsumer::needs_listing() {
-    while (const auto event = watch_.poll()) {
-        if (makes_stale(*event)) listed_ = false;
-    }
-    return !listed_ && (entries_.empty() || options_.form != QueueForm::kPlain);
-}
-
-asio::awaitable<void> QueueConsumer::list(bool without_claimed, Deadline deadline) {
-    std::set<std::string> claimed;
-    if (without_claimed) {
-        const auto locks = co_await list_below(options_.lock_path, deadline);
-        claimed.insert(locks.begin(), locks.end());
-    }
-    const auto children = co_await list_below(path_, deadline);
-    auto entries = parse_entries(options_.form, children);
-    std::erase_if(entries, [&](const QueueEntry& entry) { return claimed.contains(entry.name); });
-    entries_.assign(std::make_move_iterator(entries.begin()), std::make_move_iterator(entries.end()));
-    listed_ = true;
-}
-
-asio::awaitable<std::vector<std::string>> QueueConsumer::list_below(const std::string& path, Deadline deadline) {
-    for (;;) {
-        const client::ReadOptions watched{.watch = &watch_};
-        auto [error, children] = co_await client_.children(path, watched, as_value);
-        if (!error) co_return std::move(children.names);
-        if (error == Errc::kNoNode) {
-            const auto refusal = co_await outcome_of(client_.ensure_path(path, with_acl(options_.acl)));
-            if (!refusal) continue;
-            if (refusal != Errc::kNoAuth) fail(refusal, path);
-            const auto appeared = co_await client_.exists(path, watched);  // a producer will create it
-            if (!appeared) co_return std::vector<std::string>();
-        } else if (!co_await retry_in_new_session(client_, error, deadline)) {
-            throw_if(error, path);
+        if (place.has_turn()) {
+            if (sight.entry) co_return std::move(sight.entry);
+            co_await finder_->wait(deadline);
+            woken = true;
+        } else if (stall.is_stalled()) {
+            co_await place.overtake();
+            co_return std::move(sight.entry);
         }
     }
 }
 
-bool QueueConsumer::front_is_due() const {
-    return options_.form != QueueForm::kDelay || entries_.front().rank <= ms_now();
+asio::awaitable<bool> QueueConsumer::line_up(PlaceInLine& place) {
+    if (line_refused_ || !place.can_line_up()) co_return false;
+    const auto error = co_await place.line_up(options_.acl);
+    line_refused_ = error == Errc::kNoAuth || error == LockErrc::kOpenPath;
+    co_return !error;
 }
 
-QueueConsumer::Deadline QueueConsumer::front_due() const {
-    if (entries_.empty()) return kNever;
-    return deadline_in(client::Millis(entries_.front().rank - ms_now()));
-}
-
-asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const QueueEntry& entry) {
+asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const FreeEntry& entry, client::Multi also) {
     const auto path = child_of(path_, entry.name);
+    also.remove(path, entry.version);
     for (;;) {
-        const auto [missing, node] = co_await client_.get(path, {}, as_value);
-        if (missing == Errc::kNoNode) co_return std::nullopt;
-        if (co_await retry_in_new_session(client_, missing)) continue;
-        throw_if(missing, path);
-        const auto [error] = co_await client_.remove(path, {.version = node.stat.version}, as_value);
-        if (!error) co_return decode_messages(node.data);
-        if (error == Errc::kNoNode) co_return std::nullopt;
-        if (error == Errc::kBadVersion) continue;
+        const auto [error, results] = co_await client_.multi(also, {}, as_value);
+        if (!error) co_return decode_messages(entry.data);
+        if (error == Errc::kNoNode || error == Errc::kBadVersion) co_return std::nullopt;
         if (client::may_have_been_applied(error)) {
             // If the entry still exists, try again. If not, either this client or another one has deleted it, and there
             // is no way to find out which.
@@ -173,17 +207,12 @@ asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const QueueEntr
     }
 }
 
-asio::awaitable<std::optional<QueueClaim>> QueueConsumer::try_claim(const QueueEntry& entry) {
-    const auto session = client_.session_id();
-    auto lock = co_await QueueLock::acquire(client_, options_.lock_path, entry.name, options_.acl);
-    if (!lock) co_return std::nullopt;
+asio::awaitable<std::optional<QueueClaim>> QueueConsumer::try_claim(const FreeEntry& entry, client::Multi also) {
     auto path = child_of(path_, entry.name);
-    const auto [missing, node] = co_await client_.get(path, {}, as_value);
-    if (missing == Errc::kNoNode) co_return std::nullopt;  // another consumer was done with it; `lock` is released
-    if (client_.session_id() != session) co_return std::nullopt;
-    if (co_await retry_in_new_session(client_, missing)) co_return std::nullopt;
-    throw_if(missing, path);
-    co_return QueueClaim(client_, std::move(path), decode_messages(node.data), *std::move(lock));
+    also.check(path, entry.version);
+    auto lock = co_await QueueLock::acquire(client_, options_.lock_path, entry.name, options_.acl, std::move(also));
+    if (!lock) co_return std::nullopt;
+    co_return QueueClaim(client_, std::move(path), decode_messages(entry.data), *std::move(lock));
 }
 
 // --- claim ---

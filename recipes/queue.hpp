@@ -20,18 +20,19 @@
 //                      delete is lost with the connection (then take() throws).
 //             claim()  At least once. The entry stays until QueueClaim::done(). If the consumer dies, its claim ends
 //                      with its session, and another consumer gets the entry, possibly for the second time.
-// Order     A consumer gets the entries that it sees in the order of the queue's form. With several consumers, or after
-//           a claim was given back, the order is only approximate. A delay queue compares due times with this machine's
-//           clock.
+// Order     A single consumer gets the entries that it sees in the order of the queue's form. With several consumers, or
+//           after a claim was given back, the order is only approximate. Any client that deletes entries counts as a
+//           consumer. A delay queue compares due times with this machine's clock.
+// Bounds    An entry costs the same number of requests and transactions, however long the queue is and however many
+//           consumers it has. In a priority or delay queue, each consumer also gets an event for each changed node.
 // Errors    Consumers continue after a lost connection. put() throws if its reply is lost
 //           (see client::may_have_been_applied()), and never retries the request itself, because the entry's name
 //           cannot carry an id by which the client could find the entry.
 // Use       Producers, consumers and claims may outlive the client; their functions then fail with kClosed.
 //
-// - There is no polling. A consumer lists the entries, processes them, and lists them again when the watch of that
-//   listing fires. (Priority and delay queues are listed again after every change.) Each put wakes all idle consumers
-//   of a queue. If consumers use claim(), each start and end of a claim wakes them too. Curator's layout has no queue
-//   of waiting consumers that would avoid this.
+// - Consumers that have met a rival take turns (queue_line.hpp), at `path` + "-waiters". So a put wakes one of them. If
+//   that one hangs, the others overtake it. Consumers that may not create nodes there race for each entry, as Curator's
+//   do.
 // - After 2^31 entries, put() fails with kBadArguments until the queue is empty (sequence_reset.hpp).
 #pragma once
 
@@ -43,8 +44,9 @@
 
 #include <chrono>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -107,14 +109,21 @@ private:
     QueueLock lock_;
 };
 
+class EntryFinder;
+class PlaceInLine;
+struct FreeEntry;
+
 class QueueConsumer {
 public:
     QueueConsumer(const client::Handle& client, std::string path, QueueOptions options = {});
+    QueueConsumer(QueueConsumer&&) noexcept;
+    QueueConsumer& operator=(QueueConsumer&&) noexcept;
+    ~QueueConsumer();
 
     // Only one of these functions may run at a time.
     boost::asio::awaitable<Messages> take();
-    /// nullopt: there was no entry within `timeout`. The timeout does not interrupt the taking of an entry that was
-    /// found.
+    /// nullopt: there was no entry within `timeout`. The timeout does not end the call while the queue has a free
+    /// entry.
     boost::asio::awaitable<std::optional<Messages>> take_for(client::Millis timeout);
     boost::asio::awaitable<QueueClaim> claim();
     boost::asio::awaitable<std::optional<QueueClaim>> claim_for(client::Millis timeout);
@@ -122,25 +131,22 @@ public:
 private:
     using Deadline = std::chrono::steady_clock::time_point;
     template <class Got>
-    using Attempt = boost::asio::awaitable<std::optional<Got>> (QueueConsumer::*)(const QueueEntry& entry);
+    using Attempt = boost::asio::awaitable<std::optional<Got>> (QueueConsumer::*)(const FreeEntry&, client::Multi also);
 
     template <class Got>
-    boost::asio::awaitable<std::optional<Got>> wait_for_entry(Attempt<Got> attempt, Deadline deadline);
-    boost::asio::awaitable<std::optional<Messages>> try_take(const QueueEntry& entry);
-    boost::asio::awaitable<std::optional<QueueClaim>> try_claim(const QueueEntry& entry);
-
-    [[nodiscard]] bool needs_listing();
-    boost::asio::awaitable<void> list(bool without_claimed, Deadline deadline);
-    boost::asio::awaitable<std::vector<std::string>> list_below(const std::string& path, Deadline deadline);
-    [[nodiscard]] bool front_is_due() const;
-    [[nodiscard]] Deadline front_due() const;
+    boost::asio::awaitable<std::optional<Got>> get_entry(Attempt<Got> attempt, Deadline deadline);
+    boost::asio::awaitable<std::optional<FreeEntry>> wait_for_entry(PlaceInLine& place, Deadline deadline, bool lost);
+    boost::asio::awaitable<bool> line_up(PlaceInLine& place);
+    boost::asio::awaitable<std::optional<Messages>> try_take(const FreeEntry& entry, client::Multi also);
+    boost::asio::awaitable<std::optional<QueueClaim>> try_claim(const FreeEntry& entry, client::Multi also);
+    void prepare_finder(bool claims);
 
     client::Handle client_;
     std::string path_;
     QueueOptions options_;
-    client::Watch watch_;             // of the children of path_ and lock_path
-    bool listed_ = false;             // the entries are listed, and have not changed since
-    std::deque<QueueEntry> entries_;  // entries of the last listing that were not tried yet
+    std::unique_ptr<EntryFinder> finder_;  // from the first call on
+    std::size_t clients_in_line_ = 0;      // when the line was last seen
+    bool line_refused_ = false;
 };
 
 }  // namespace zabd::recipes

@@ -104,6 +104,11 @@ std::string entry_base(QueueForm form, std::int64_t rank) {
     return {};
 }
 
+std::string plain_entry_name(std::int64_t number) {
+    const auto digits = std::to_string(number);
+    return std::string(kBase).append(kEntryNumberDigits - std::min(digits.size(), kEntryNumberDigits), '0') + digits;
+}
+
 std::optional<QueueEntry> parse_entry(QueueForm form, std::string_view name) {
     if (!name.starts_with(kBase)) return std::nullopt;
     auto rest = name.substr(kBase.size());

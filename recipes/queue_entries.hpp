@@ -33,6 +33,8 @@ struct QueueEntry {
 /// The name without its number.
 [[nodiscard]] std::string entry_base(QueueForm form, std::int64_t rank);
 
+[[nodiscard]] std::string plain_entry_name(std::int64_t number);
+
 /// nullopt: not the name of an entry of this form.
 [[nodiscard]] std::optional<QueueEntry> parse_entry(QueueForm form, std::string_view name);
 

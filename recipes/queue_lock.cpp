@@ -17,23 +17,24 @@ using client::CreateMode;
 using client::Errc;
 
 asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle client, std::string lock_path,
-                                                             std::string entry, client::AclList acl) {
+                                                             std::string entry, client::AclList acl,
+                                                             client::Multi also) {
     const auto lock = child_of(lock_path, entry);
     const auto mark = child_of(lock_path, "_c_" + client::random_id());
     const auto options = with_acl(acl, CreateMode::kEphemeral);
     client::Multi multi;
-    multi.create(lock, {}, options).create(mark, {}, options);
+    multi.create(lock, {}, options).create(mark, {}, options).append(also);
     QueueLock own(client, lock, mark);  // deletes the nodes if they are created and this function then throws
     for (;;) {
         const auto [error, results] = co_await client.multi(multi, {}, as_value);
         if (!error) break;
-        if (error == Errc::kNodeExists) {
-            own.forget();
-            co_return std::nullopt;
-        }
-        if (error == Errc::kNoNode) {
+        if (!results.empty() && results.front().error == Errc::kNoNode) {
             co_await client.ensure_path(lock_path, with_acl(acl));
             continue;
+        }
+        if (error == Errc::kNodeExists || error == Errc::kNoNode || error == Errc::kBadVersion) {
+            own.forget();
+            co_return std::nullopt;
         }
         if (co_await retry_in_new_session(client, error)) continue;
         if (!client::may_have_been_applied(error)) {

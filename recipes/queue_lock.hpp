@@ -24,9 +24,11 @@ namespace zabd::recipes {
 
 class QueueLock {
 public:
-    /// nullopt: another consumer has the lock. Creates the lock path if needed.
+    /// Creates the lock path if needed. The operations of `also` are part of the transaction. nullopt: another consumer
+    /// has the lock, or one of those operations has failed with kNoNode or kBadVersion.
     static boost::asio::awaitable<std::optional<QueueLock>> acquire(client::Handle client, std::string lock_path,
-                                                                    std::string entry, client::AclList acl = {});
+                                                                    std::string entry, client::AclList acl = {},
+                                                                    client::Multi also = {});
     QueueLock(QueueLock&& other) noexcept;
     QueueLock& operator=(QueueLock&& other) noexcept;
     ~QueueLock();

@@ -7,6 +7,8 @@
 
 #include <map>
 #include <memory>
+#include <random>
+#include <set>
 #include <vector>
 
 namespace zabd::recipes::tests {
@@ -53,6 +55,35 @@ asio::awaitable<std::string> take_one(QueueConsumer& queue) {
     const auto messages = co_await queue.take();
     REQUIRE(messages.size() == 1);
     co_return messages.front();
+}
+
+asio::awaitable<std::string> finish_one(QueueConsumer& queue, bool claims) {
+    if (!claims) co_return co_await take_one(queue);
+    auto claim = co_await queue.claim();
+    co_await expect(claim.done(), true);
+    co_return claim.messages().front();
+}
+
+/// Entries "0", "1", ... in one transaction.
+asio::awaitable<void> fill_queue(Client& client, int count, QueueForm form = QueueForm::kPlain) {
+    co_await client.ensure_path("/queue");
+    client::Multi entries;
+    for (int i = 0; i < count; ++i)
+        entries.create("/queue/" + entry_base(form, 1), std::to_string(i),
+                       {.mode = client::CreateMode::kPersistentSequential});
+    co_await client.multi(entries);
+}
+
+/// A client that waits in the line, and does nothing in its turn.
+asio::awaitable<void> hang_in_line(Client& client) {
+    co_await client.ensure_path("/queue-waiters");
+    co_await client.create_protected("/queue-waiters/lock-", "", {.mode = client::CreateMode::kEphemeralSequential});
+}
+
+/// Ends after the message "stop".
+asio::awaitable<void> work_until_stopped(Client& client, QueueForm form, bool claims, Tally& tally) {
+    QueueConsumer queue(client, "/queue", {.form = form});
+    for (std::string message; message != "stop"; ++tally[message]) message = co_await finish_one(queue, claims);
 }
 
 }  // namespace
@@ -259,6 +290,163 @@ TEST_CASE("claims lose nothing over bad connections", "[queue]") {
         co_await tasks.join();
         CHECK(tally.size() == kEntries);
         for (const auto& [message, times] : tally) CHECK(times == 1);  // no session has ended
+    });
+}
+
+TEST_CASE("an entry takes few requests, however many consumers wait or work", "[queue]") {
+    constexpr int kConsumers = 30;
+    constexpr int kEntries = 150;
+    const auto form = GENERATE(QueueForm::kPlain, QueueForm::kPriority);
+    const bool claims = GENERATE(false, true);
+    const bool backlog = GENERATE(false, true);
+    CAPTURE(static_cast<int>(form), claims, backlog);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto producer = co_await site.connect();
+        std::vector<Client> clients;
+        for (int i = 0; i < kConsumers; ++i) clients.push_back(co_await site.connect());
+        Tally tally;
+        Tasks tasks(co_await asio::this_coro::executor);
+        for (auto& client : clients) tasks.start(work_until_stopped(client, form, claims, tally));
+        for (auto& client : clients) co_await until_idle(client);
+        for (int put = 0; put < kEntries;) {
+            const int count = backlog ? kEntries : 1;
+            co_await fill_queue(producer, count, form);
+            put += count;
+            co_await until_children(producer, "/queue", 0);
+        }
+        const auto base = "/queue/" + entry_base(form, 1);
+        for (int i = 0; i < kConsumers; ++i)
+            co_await producer.create(base, "stop", {.mode = client::CreateMode::kPersistentSequential});
+        co_await tasks.join();
+
+        int finished = 0;
+        for (const auto& [message, times] : tally) finished += times;
+        CHECK(finished == kEntries + kConsumers);
+        std::uint64_t requests = 0;
+        for (const auto& client : clients) requests += client.counters().requests;
+        CHECK(requests / finished < 25);  // a race takes at least one of each consumer
+    });
+}
+
+TEST_CASE("a consumer lists a long queue once, although new entries arrive", "[queue]") {
+    const auto form = GENERATE(QueueForm::kPlain, QueueForm::kPriority);
+    const bool claims = GENERATE(false, true);
+    CAPTURE(static_cast<int>(form), claims);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        constexpr int kRounds = 50;
+        auto client = co_await site.connect();
+        co_await fill_queue(client, 2'000, form);
+        QueueConsumer queue(client, "/queue", {.form = form});
+        co_await expect(finish_one(queue, claims), "0");
+        const auto before = client.counters().bytes_received;
+        for (int i = 1; i <= kRounds; ++i) {
+            co_await fill_queue(client, 1, form);
+            co_await expect(finish_one(queue, claims), std::to_string(i));
+        }
+        CHECK((client.counters().bytes_received - before) / kRounds < 4'000);  // a listing has 40,000
+    });
+}
+
+TEST_CASE("a single consumer keeps the order although entries were deleted", "[queue]") {
+    const bool claims = GENERATE(false, true);
+    const bool began_before = GENERATE(false, true);
+    CAPTURE(claims, began_before);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        QueueConsumer queue(client, "/queue");
+        if (began_before) {
+            auto first_call = claims ? got(queue.claim_for(0ms)) : got(queue.take_for(0ms));
+            co_await expect(std::move(first_call), false);
+        }
+        co_await fill_queue(client, 12);
+        for (const int number : {0, 2, 3, 6, 7, 8, 10}) co_await client.remove("/queue/" + plain_entry_name(number));
+        for (const auto* expected : {"1", "4", "5", "9", "11"}) co_await expect(finish_one(queue, claims), expected);
+    });
+}
+
+TEST_CASE("an entry that is always given back comes again, and holds up no other", "[queue]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await fill_queue(client, 20);
+        QueueConsumer queue(client, "/queue");
+        auto poison = co_await queue.claim();
+        co_await poison.give_back();
+        for (int i = 1; i < 20; ++i) co_await expect(finish_one(queue, true), std::to_string(i));
+        co_await produce(client, 1, 20);
+        co_await expect(finish_one(queue, true), "0");
+        co_await expect(finish_one(queue, true), message_of(1, 0));
+    });
+}
+
+TEST_CASE("a consumer finds each free entry among claims of any library", "[queue]") {
+    constexpr int kEntries = 60;
+    const auto seed = GENERATE(range(1u, 5u));
+    CAPTURE(seed);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await fill_queue(client, kEntries);
+        std::minstd_rand random(seed);
+        std::set<std::string> free;
+        client::Multi rivals;
+        rivals.create("/queue-locks");
+        for (int i = 0; i < kEntries; ++i) {
+            const auto fate = random() % 4;
+            const auto name = plain_entry_name(i);
+            if (fate == 0) free.insert(std::to_string(i));
+            if (fate == 1) rivals.remove("/queue/" + name);
+            if (fate >= 2) rivals.create("/queue-locks/" + name);
+            if (fate == 3) rivals.create("/queue-locks/_c_" + name);  // Curator's claims have no mark
+        }
+        co_await client.multi(rivals);
+        QueueConsumer queue(client, "/queue");
+        while (!free.empty()) {
+            const auto message = co_await finish_one(queue, true);
+            REQUIRE(free.erase(message) == 1);
+        }
+        co_await expect(got(queue.claim_for(20ms)), false);
+    });
+}
+
+TEST_CASE("a consumer that hangs in its turn is overtaken", "[queue]") {
+    const auto limit = GENERATE(as<Millis>(), 0ms, kOutOfReach);
+    CAPTURE(limit.count());
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto hanging = co_await site.connect();
+        auto client = co_await site.connect();
+        co_await hang_in_line(hanging);
+        co_await fill_queue(client, 1);
+        QueueConsumer queue(client, "/queue");
+        co_await expect(got(queue.claim_for(limit)), true);
+        co_await until_children(client, "/queue-waiters", 0);
+    });
+}
+
+TEST_CASE("a consumer whose time is up leaves the line", "[queue]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await hang_in_line(client);
+        QueueConsumer queue(client, "/queue");
+        co_await expect(got(queue.claim_for(100ms)), false);
+        co_await until_children(client, "/queue-waiters", 1);
+    });
+}
+
+TEST_CASE("a consumer that may not line up gets entries all the same", "[queue]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await hang_in_line(client);
+        co_await client.set_acl("/queue-waiters", client::read_acl());
+        co_await fill_queue(client, 2);
+        QueueConsumer queue(client, "/queue");
+        for (const auto* expected : {"0", "1"}) co_await expect(take_one(queue), expected);
     });
 }
 

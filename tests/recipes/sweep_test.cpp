@@ -116,6 +116,12 @@ Work use_queue_claim(Handle client) {
     co_await claim.done();
 }
 
+Work use_queue_in_line(Handle client) {
+    QueueConsumer consumer(client, "/sweep/busy");
+    auto claim = co_await consumer.claim();
+    co_await claim.done();
+}
+
 Work use_queue_put(Handle client) {
     QueueProducer producer(client, "/sweep/other-queue");
     co_await producer.put("x");
@@ -234,6 +240,7 @@ const std::vector<Use> kUses{
     {"double barrier", use_double_barrier, false},
     {"queue: take", use_queue_take, false, has_entries<0>},
     {"queue: claim", use_queue_claim, false, has_entries<0>},
+    {"queue: claim in line", use_queue_in_line, false},
     {"queue: put", use_queue_put, false, put_once},
     {"counter", use_counter<false>, false, counted_once},
     {"traced counter", use_counter<true>, false, counted_once},
@@ -266,6 +273,7 @@ public:
             obstacles.create(path);
         obstacles.create(std::string(kPath) + "/" + kRivalLock, "", numbered);
         obstacles.create("/sweep/semaphore/leases/lease-", "", numbered);
+        obstacles.create("/sweep/busy-waiters").create(std::string("/sweep/busy-waiters/") + kRivalLock, "", numbered);
         client_.multi(obstacles);
     }
     void give_way() {
@@ -275,6 +283,8 @@ public:
         client_.ensure_path("/sweep/group/rival");
         QueueProducer producer(client_.async(), "/sweep/queue");
         client_.run(producer.put("x"));
+        QueueProducer of_busy(client_.async(), "/sweep/busy");
+        client_.run(of_busy.put("x"));
     }
 
     [[nodiscard]] std::vector<std::string> nodes_of(SessionId session) {
