@@ -46,8 +46,9 @@ asio::awaitable<bool> Barrier::wait_until(Deadline deadline) {
         throw_if(error, path_);
         if (!awaited) awaited = node.stat.czxid;
         if (*awaited != node.stat.czxid) co_return true;  // removed and set again
-        const bool stale = co_await wait_until_stale(watch, deadline);
-        if (!stale) co_return false;
+        const auto event = co_await next_stale(watch, deadline, next_until);
+        if (!event) co_return false;
+        if (event->type == client::EventType::kDeleted) co_return true;
     }
 }
 

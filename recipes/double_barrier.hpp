@@ -8,6 +8,7 @@
 // Format    Below the persistent `path`: an ephemeral `_c_<uuid>-member` for each member, and a persistent `ready`
 //           while the barrier is open. Curator's DistributedDoubleBarrier and kazoo's DoubleBarrier count every child
 //           except `ready`, whatever its name, so all three libraries may use one path together.
+// Bounds    A member costs the same requests and reply bytes, however many there are.
 // Errors    If a member's session expires, the others continue without it, and its own enter() throws kSessionExpired.
 //           An enter() that fails, times out or is cancelled leaves no node. If all members of a round die inside, the
 //           next member to enter deletes their `ready`.
@@ -20,8 +21,11 @@
 // - leave() returns when all members that were there at its start have left. So a new round may start at once on the
 //   same path: its members have new names. The last member deletes `ready` and its own node in one transaction.
 //   (Curator's members keep their names, so give each of their rounds a path of its own.)
-// - An entering member watches only `ready`. A leaving member watches the lowest member. That one stays until it is the
-//   last, and watches the highest. So n members cause n wake-ups in total.
+// - An entering member counts by the Stat of `path`, and watches only `ready`. The member that came last lists the others
+//   and opens. If it fails to, another one does so after a random time.
+// - The data of `ready` name the lowest member, which the others watch when they leave. That one stays until it is the
+//   last, and watches the highest. If nobody else is left, it sets its node in the transaction that deletes it. Without
+//   that sign, as after its death or with other libraries, each member lists the rest.
 #pragma once
 
 #include "client/client.hpp"
@@ -31,8 +35,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 namespace zabd::recipes {
 
@@ -58,14 +64,21 @@ private:
     using Deadline = std::chrono::steady_clock::time_point;
     using Names = std::set<std::string, std::less<>>;
 
-    boost::asio::awaitable<bool> enter_until(Deadline deadline);
-    boost::asio::awaitable<bool> is_open(const OwnNode& own, client::Watch& watch, Deadline deadline);
-    boost::asio::awaitable<bool> leave_until(Deadline deadline);
+    struct Sight;
+
+    boost::asio::awaitable<Sight> look(std::string_view member, Deadline deadline);
     boost::asio::awaitable<Names> list_members(Deadline deadline);
-    boost::asio::awaitable<void> remove_stale_ready();
-    boost::asio::awaitable<void> open(const Names& members);
+
+    boost::asio::awaitable<bool> enter_until(Deadline deadline);
+    boost::asio::awaitable<void> prepare_path(Deadline deadline);
+    boost::asio::awaitable<bool> wait_for_ready(client::Watch& watch, Deadline until, Deadline deadline);
+    boost::asio::awaitable<void> open(Deadline deadline);
     boost::asio::awaitable<bool> withdraw(OwnNode& own);
-    boost::asio::awaitable<void> finish_round(OwnNode& own);
+
+    boost::asio::awaitable<bool> leave_until(Deadline deadline);
+    boost::asio::awaitable<bool> leave_by_listing(OwnNode& own, std::optional<Zxid> began, Deadline deadline);
+    boost::asio::awaitable<Names> created_up_to(Zxid zxid, Names members);
+    boost::asio::awaitable<void> finish_round(OwnNode& own, const Names& members);
 
     client::Handle client_;
     std::string path_;
@@ -74,6 +87,7 @@ private:
     client::AclList acl_;
     OwnNode own_;
     Zxid ready_czxid_{};  // of the `ready` node of the current round
+    std::string lowest_;  // the member that `ready` names, if this one was there when it opened
     bool inside_ = false;
 };
 

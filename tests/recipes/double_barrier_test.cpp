@@ -38,6 +38,14 @@ asio::awaitable<void> go_round(Client& client, Rounds& rounds, bool drops) {
     }
 }
 
+asio::awaitable<void> pass_twice(Client& client, std::size_t members) {
+    DoubleBarrier barrier(client, "/barrier", members);
+    for (int round = 0; round < 2; ++round) {
+        co_await barrier.enter();
+        co_await barrier.leave();
+    }
+}
+
 /// Which error it ends with.
 asio::awaitable<void> expect_failure(DoubleBarrier& barrier, Errc expected) {
     boost::system::error_code error;
@@ -186,6 +194,60 @@ TEST_CASE("a double barrier meets members of other libraries by their nodes", "[
         co_await expect(barrier.enter_for(kTimeMax), true);
         const auto ready = co_await client.exists("/barrier/ready");
         CHECK(ready.has_value());
+    });
+}
+
+TEST_CASE("a member of a large double barrier reads no list of the others", "[double_barrier]") {
+    constexpr std::size_t kCrowd = 400;
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Tasks tasks(co_await asio::this_coro::executor);
+        for (std::size_t i = 0; i < kCrowd; ++i) tasks.start(pass_twice(client, kCrowd));
+        co_await tasks.join();
+        CHECK(client.counters().bytes_received / (2 * kCrowd) < 10'000);  // a list has 20,000
+        co_await until_children(client, "/barrier", 0);
+    });
+}
+
+TEST_CASE("a double barrier opens although the member that came last does not open it", "[double_barrier]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await client.ensure_path("/barrier");
+        DoubleBarrier barrier(client, "/barrier", 2);
+        Tasks tasks(co_await asio::this_coro::executor);
+        auto watch = co_await client.watch("/barrier", /*recursive=*/true);
+        tasks.start(barrier.enter());
+        co_await watch.next();
+        co_await client.create("/barrier/silent", "", {.mode = CreateMode::kEphemeral});
+        client.drop_connection();  // if the member has counted already, it counts again
+        co_await tasks.join();
+        CHECK(barrier.inside());
+    });
+}
+
+TEST_CASE("if the lowest member is gone, the others still wait for each other and not for newer ones",
+          "[double_barrier]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await client.ensure_path("/barrier/0-lowest");
+        DoubleBarrier fast(client, "/barrier", 3);
+        DoubleBarrier slow(client, "/barrier", 3);
+        Tasks tasks(co_await asio::this_coro::executor);
+        tasks.start(fast.enter());
+        co_await slow.enter();
+        co_await tasks.join();
+        tasks.start(fast.leave());
+        co_await until_children(client, "/barrier", 3);
+        client::Multi changes;
+        changes.create("/barrier/newer").remove("/barrier/0-lowest");
+        co_await client.multi(changes);
+        co_await until_idle(client);
+        CHECK(tasks.running() == 1);
+        co_await expect(slow.leave_for(0ms), false);  // "newer" was there before this call
+        co_await tasks.join();
     });
 }
 
