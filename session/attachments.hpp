@@ -40,6 +40,7 @@ public:
         proposed_.erase(session);
     }
 
+    [[nodiscard]] bool knows(SessionId session) const { return latest(session) != nullptr; }
     /// The session's newest attachment is at another member than this one, and was recorded after `since`.
     [[nodiscard]] bool elsewhere(SessionId session, ServerId member, Zxid since = {}) const {
         const auto* attachment = latest(session);

@@ -206,6 +206,7 @@ struct Client {
     bool keyed_password = false;       // the reply had a password that ZooKeeper servers do not accept
     bool expects_keeper = false;       // it has read one of the nodes of wire/keeper.hpp, as ClickHouse does first
     bool may_be_outdated = false;      // kNew: attachments may have gone unnoticed since it connected
+    bool is_local = false;             // inside this process: an HTTP caller, who connects anew for each request
     SessionId session = SessionId::kNone;
     Millis timeout_requested{0};
     Millis timeout{0};  // negotiated

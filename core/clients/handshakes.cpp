@@ -235,7 +235,21 @@ void Handshakes::revalidate(Client& client, Outputs& out) {
     if (role_.leads() && (resumes || needs_no_record))
         return validated(client, core_.sessions.accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
-    router_.revalidate({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
+    router_.revalidate({touch, wire::Revalidation::Claim{resumes || stays_here(client), client.attached_at}}, client.id,
+                       out);
+}
+
+/// A record would change nothing: the leader refuses the session's writes from other members already. If the session
+/// has moved and we do not know yet, the leader refuses our claim. Its answer follows the session's earlier writes.
+/// Other clients reconnect seldom, and their record also refuses their own late requests to reconnect elsewhere.
+bool Handshakes::stays_here(const Client& client) const {
+    const auto& sessions = core_.sessions;
+    const auto session = client.session;
+    const auto self = core_.options.zab.self;
+    if (!client.is_local || !role_.records_attachments() || !sessions.own().contains(session)) return false;
+    const auto& attachments = sessions.attachments();
+    const bool came_here = attachments.knows(session) ? !attachments.elsewhere(session, self) : began_at(session, self);
+    return came_here && sessions.table().is_open(session) && client.timeout == sessions.table().all().at(session);
 }
 
 void Handshakes::handle_revalidations(Outputs& out) {

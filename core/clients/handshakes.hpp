@@ -111,6 +111,8 @@ private:
     }
     /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
     void revalidate(Client& client, Outputs& out);
+    /// A local client connects to a session that is attached here, and so needs no record of an attachment.
+    [[nodiscard]] bool stays_here(const Client& client) const;
     void note_attempt(const wire::ConnectRequest& request) const;
     void open_session(Client& client, Outputs& out);
     void create_session(Client& client, Outputs& out);

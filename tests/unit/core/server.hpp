@@ -127,9 +127,11 @@ public:
     // --- clients ---
     ConnectionId open(std::string_view address = "127.0.0.1") {
         const ConnectionId id{++connections_};
-        step(ClientOpened{id, address, 4711});
+        step(ClientOpened{id, address, 4711, local_identities_});
         return id;
     }
+    /// Later connections are those of clients inside the process.
+    void open_locally() { local_identities_ = {{"ip", "127.0.0.1"}}; }
     void send(ConnectionId id, std::string_view frame) { step(ClientFrame{id, frame}); }
     void disconnect(ConnectionId id) { step(ClientClosed{id}); }
 
@@ -421,6 +423,7 @@ private:
     std::vector<bool> barriers_;
     std::vector<SharedWatchFired> shared_events_;
     std::uint64_t connections_ = 0;
+    std::vector<wire::Id> local_identities_;
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_
     Zxid log_begin_;

@@ -65,6 +65,51 @@ TEST_CASE("Z-66: a client that returns to a member ends its old connection there
     CHECK(ensemble[at].connect_reply(second.connection)->session == first.id);
 }
 
+TEST_CASE("Z-66: a local client reconnects without a record, and after its earlier writes",
+          "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& member = ensemble[GENERATE(false, true) ? ensemble.leader() : ensemble.follower()];
+    member.open_locally();
+    const auto first = member.connect();
+    const auto observer = member.connect();
+    REQUIRE(member.create(first, "/x", {}, "first") == ErrorCode::kOk);
+    const auto before = member.core().inspect().zxid_applied();
+
+    for (const int number : {1, 2, 3}) ensemble[number].set_disk_syncs(false);
+    ask_set(member, first, 2, "in flight");
+    auto second = member.reattach(first);
+    CHECK(second.id == SessionId::kNone);  // not answered yet
+    for (const int number : {1, 2, 3}) ensemble[number].set_disk_syncs(true);
+    const auto reply = member.connect_reply(second.connection);
+    REQUIRE(reply);
+    CHECK(reply->session == first.id);
+    CHECK(member.data_of(observer, "/x") == "in flight");
+    CHECK(member.core().inspect().zxid_applied().value == before.value + 1);
+}
+
+TEST_CASE("Z-66: a local client gets no session that has moved, until a record moves it back",
+          "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    ensemble[at].open_locally();
+    const auto first = ensemble[at].connect();
+
+    ensemble.delay(lead, at, true);
+    const auto moved = ensemble[lead].reattach(first);
+    REQUIRE(moved.id == first.id);
+    const auto unaware = ensemble[at].reattach(first);
+    ensemble.delay(lead, at, false);
+    CHECK(ensemble[at].closed(unaware));
+    CHECK_FALSE(ensemble[at].connect_reply(unaware.connection));
+    CHECK_FALSE(ensemble[lead].closed(moved));
+
+    CHECK(ensemble[at].reattach(first).id == first.id);
+    CHECK(ensemble[lead].closed(moved));
+}
+
 TEST_CASE("Z-66: a read after a reconnect sees the write that was lost before it", "[core][session]") {
     Server server;
     const auto first = server.connect();
