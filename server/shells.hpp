@@ -146,6 +146,9 @@ private:
         void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
             shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
         }
+        void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler) override {
+            shells_.clients_.call_session(client, call, std::move(handler));
+        }
         void add_read_barrier(BarrierHandler handler) override {
             shells_.clients_.add_read_barrier(std::move(handler));
         }

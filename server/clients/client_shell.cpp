@@ -14,11 +14,13 @@ void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& op
         [this] { return core::SendBufferUse{server_->queued_bytes_total(), server_->queued_bytes_max()}; });
     listings_.emplace(io, core_, *server_);
     health_answers_.emplace(io, words_, *server_);
+    session_calls_.emplace(io, core_, feed_);
 }
 
 void ClientShell::close() {
     barriers_.clear();
     lookups_.clear();
+    session_calls_.reset();
     listings_.reset();
     health_answers_.reset();
     core_.follow_send_buffers({});
@@ -44,6 +46,11 @@ void ClientShell::execute(core::LookupAnswered& output) {
     const auto waiting = lookups_.extract(output.connection);
     ZABD_ASSERT(!waiting.empty());
     waiting.mapped()(std::move(*output.answer));
+}
+
+void ClientShell::call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler) {
+    if (!server_->accepts()) return handler({});
+    session_calls_->begin(client, call, std::move(handler));
 }
 
 void ClientShell::add_read_barrier(BarrierHandler handler) {

@@ -10,6 +10,7 @@
 #include "core/core.hpp"
 #include "net/client_server.hpp"
 #include "server/clients/security_shell.hpp"
+#include "server/clients/session_calls.hpp"
 #include "server/feed/core_driver.hpp"
 #include "server/feed/core_feed.hpp"
 #include "server/feed/queries.hpp"
@@ -43,10 +44,18 @@ public:
     /// See CommandContext.
     void connect(const LocalClient& client, Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
+    void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler);
     void add_read_barrier(BarrierHandler handler);
 
-    void execute(core::SendToClient& output) { server_->send(output.connection, core_.bytes_of(output)); }
-    void execute(core::CloseClient& output) { server_->close_after_send(output.connection); }
+    void execute(core::SendToClient& output) {
+        if (SessionCalls::owns(output.connection)) [[unlikely]]
+            return session_calls_->send(output.connection, core_.bytes_of(output));
+        server_->send(output.connection, core_.bytes_of(output));
+    }
+    void execute(core::CloseClient& output) {
+        if (SessionCalls::owns(output.connection)) return session_calls_->close(output.connection);
+        server_->close_after_send(output.connection);
+    }
     void execute(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
     void execute(core::AwaitSent& output) { server_->await_sent(output.connection); }
     void execute(core::CheckSaslToken& output);
@@ -88,6 +97,7 @@ private:
     std::optional<net::ClientServer> server_;
     std::optional<Listings> listings_;             // uses server_
     std::optional<HealthAnswers> health_answers_;  // likewise
+    std::optional<SessionCalls> session_calls_;
     std::deque<BarrierHandler> barriers_;
     std::map<ConnectionId, LookupHandler> lookups_;
     std::uint64_t lookup_id_last_ = std::uint64_t{1} << 62;  // far above the ids of sockets

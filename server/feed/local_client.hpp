@@ -2,8 +2,14 @@
 // fields.
 #pragma once
 
+#include "base/ids.hpp"
+#include "base/time.hpp"
 #include "wire/acl.hpp"
+#include "wire/connect.hpp"
+#include "wire/error_codes.hpp"
+#include "wire/opcodes.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +18,20 @@ namespace zabd::server {
 struct LocalClient {
     std::string address{};
     std::vector<wire::Id> identities{};  // for ACLs, limits and the audit log. The first is that of its address
+};
+
+/// A connection that opens or resumes a session, sends at most one request, and hangs up.
+struct SessionCall {
+    SessionId session = SessionId::kNone;  // kNone: a new one
+    wire::Password password{};
+    Millis timeout{0};
+    std::optional<wire::OpCode> request{};  // one that has no body
+    Millis limit{0};                        // after which it hangs up anyway
+};
+/// The replies that came before the connection ended.
+struct SessionAnswer {
+    std::optional<wire::ConnectReply> connected{};
+    std::optional<wire::ErrorCode> result{};
 };
 
 }  // namespace zabd::server

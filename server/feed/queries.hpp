@@ -24,6 +24,7 @@ class io_context;
 namespace zabd::server {
 
 using LookupHandler = std::move_only_function<void(core::TreeAnswer)>;
+using SessionHandler = std::move_only_function<void(const SessionAnswer&)>;
 using BarrierHandler = std::move_only_function<void(bool passed)>;
 
 /// What a query may look at. Valid during the query.
@@ -60,6 +61,8 @@ public:
     virtual void disconnect(ConnectionId connection) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
+    /// The handler is treated likewise. In a shutdown or a hot restart it gets no replies.
+    virtual void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler) = 0;
     /// See core::ReadBarrier. The handler is treated likewise.
     virtual void add_read_barrier(BarrierHandler handler) = 0;
 
