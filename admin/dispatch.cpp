@@ -55,6 +55,7 @@ asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     co_await request.read_body(kCopies);
     const bool is_json = route.file_bytes_max == 0 && !route.accepts_any_type;
     request.memory->use(request.body.size() + (is_json ? parsed_bytes(request.body) : 0));
+    request.memory->trim((kCopies - 1) * request.body.size());  // a request for a lock keeps this while it waits
 }
 
 /// To ignore a condition would do what the caller has ruled out. Caches may send If-None-Match with any read, though.

@@ -1,5 +1,6 @@
 #include "net/http/memory.hpp"
 
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -14,9 +15,18 @@ NoMemory::NoMemory(bool is_transient)
                                         "zabctl, or raise the server's memory limit"),
       transient(is_transient) {}
 
+void MemoryPool::serve_waiting() {
+    while (!waiting.empty() && waiting.begin()->second()) waiting.erase(waiting.begin());
+}
+
+void MemoryPool::set_limit(std::size_t bytes) {
+    if (std::exchange(bytes_max, bytes) < bytes) serve_waiting();
+}
+
 void Reservation::resize(std::size_t bytes) {
-    pool_->bytes_reserved -= std::exchange(reserved_, bytes);
-    pool_->bytes_reserved += bytes;
+    const auto before = std::exchange(reserved_, bytes);
+    pool_->bytes_reserved = pool_->bytes_reserved - before + bytes;
+    if (bytes < before) pool_->serve_waiting();
 }
 
 void Reservation::set_used(std::size_t bytes) {
@@ -39,13 +49,21 @@ void Reservation::reserve_now(std::size_t bytes) {
 
 boost::asio::awaitable<void> Reservation::reserve(std::size_t bytes) {
     if (try_reserve(bytes)) co_return;
-    constexpr std::chrono::milliseconds kRetryInterval{10};
-    const auto deadline = std::chrono::steady_clock::now() + pool_->wait_max;
-    boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
-    while (!try_reserve(bytes) && could_fit(bytes) && std::chrono::steady_clock::now() < deadline) {
-        resize(used_);
-        pause.expires_after(kRetryInterval);
-        co_await pause.async_wait(boost::asio::use_awaitable);
+    if (!could_fit(bytes)) throw NoMemory(false);
+    resize(used_);
+    boost::asio::steady_timer limit(co_await boost::asio::this_coro::executor, pool_->wait_max);
+    bool served = false;
+    const auto left_to_small = used_ + bytes <= kSmallBytes ? 0 : pool_->bytes_max - bytes_max();
+    auto place = pool_->waiting.emplace(bytes + left_to_small, [&] {
+        served = try_reserve(bytes);
+        if (served) limit.cancel();
+        return served;
+    });
+    {
+        const std::shared_ptr<void> leave(nullptr, [&](void*) {
+            if (!served) pool_->waiting.erase(place);
+        });
+        co_await limit.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
     }
     reserve_now(bytes);
 }

@@ -6,14 +6,17 @@
 // Threads   the server's thread only.
 //
 // Large reservations leave a quarter of the budget to small ones. Tiny ones, such as those of health checks, are always
-// granted.
+// granted. Memory that becomes free goes to the waiting requests that need least, and wakes no others.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <stdexcept>
 
@@ -29,6 +32,11 @@ struct MemoryPool {
     std::chrono::milliseconds wait_max{0};
     std::size_t bytes_reserved = 0;
     std::size_t bytes_used = 0;  // part of bytes_reserved; the rest may not be allocated yet
+    /// By the free bytes that each needs. The function tries to reserve them, and if so wakes its request.
+    std::multimap<std::size_t, std::function<bool()>> waiting{};
+
+    void set_limit(std::size_t bytes);
+    void serve_waiting();
 };
 
 /// The share of one request.
@@ -52,6 +60,8 @@ public:
         reserve_now(bytes);
         set_used(used_ + bytes);
     }
+    /// Keeps at most `bytes` beyond those in use.
+    void trim(std::size_t bytes) { resize(std::min(reserved_, used_ + bytes)); }
     /// From now on the request has exactly `bytes`. Throws NoMemory.
     void keep(std::size_t bytes) {
         set_used(0);
