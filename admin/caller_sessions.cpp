@@ -9,22 +9,17 @@
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "core/inspect/inspect.hpp"
-#include "wire/connect.hpp"
-#include "wire/frame_writer.hpp"
 #include "wire/jute.hpp"
-#include "wire/requests.hpp"
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/write.hpp>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
-#include <set>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -38,72 +33,92 @@ constexpr const char* kNotConfirmed = "this server did not confirm the session i
 
 [[noreturn]] void fail_not_serving(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
 
-int socket_to_core(server::Queries& queries, const Caller& caller) {
+[[noreturn]] void fail_not_admitted() {
+    fail_not_serving("the server did not admit the session: it has lost its quorum, or a limit is reached");
+}
+
+[[noreturn]] void fail_not_authenticated() {
+    throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
+}
+
+/// Whether the session of a kept client cannot move without this member knowing it. A learner would find out only by
+/// the next write, whose caller could then not be told that it has failed.
+bool decides_attachments(const core::Inspector& inspector) {
+    const auto state = inspector.status().state;
+    return state == core::ServerState::kStandalone || state == core::ServerState::kLeading;
+}
+
+/// A kept client would count against these limits, also between its requests.
+bool limits_connected_sessions(const core::Inspector& inspector) {
+    return std::ranges::any_of(inspector.limit_rules(), [](const auto& named) {
+        const auto& rule = named.second;
+        return rule.of != znode::LimitRule::Of::kSubtree && (rule.sessions || rule.ephemerals);
+    });
+}
+
+int socket_to_core(server::Queries& queries, const Caller& caller, const std::shared_ptr<Attachments::Flags>& flags) {
+    if (flags && !flags->in_use) {
+        errno = ECONNREFUSED;
+        return -1;
+    }
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
-    queries.ask([caller, socket = Descriptor(ends[0])](server::CommandContext& context) mutable {
+    queries.ask([caller, flags, socket = Descriptor(ends[0])](server::CommandContext& context) mutable {
+        const auto inspector = context.core().inspect();
+        if (flags) flags->may_be_kept = decides_attachments(inspector) && !limits_connected_sessions(inspector);
         context.connect(caller, std::move(socket));
     });
     return ends[1];
 }
 
-std::string framed(const auto& record) {
-    std::string frame;
-    wire::FrameWriter writer(frame);
-    wire::encode(writer.encoder(), record);
-    writer.finish();
-    return frame;
+server::SessionCall call_in(const SessionSecret& secret, std::optional<wire::OpCode> request = std::nullopt) {
+    return {secret.session.id, secret.session.password, secret.timeout, request};
 }
 
-std::string handshake_of(const SessionSecret& secret) {
-    wire::ConnectRequest handshake;
-    handshake.timeout_ms = static_cast<std::int32_t>(secret.timeout.count());
-    handshake.session = secret.session.id;
-    handshake.password = std::string_view(secret.session.password.data(), secret.session.password.size());
-    return framed(handshake);
+SessionSecret secret_in(const wire::ConnectReply& reply) {
+    return {{.id = reply.session, .password = reply.password}, client::Millis(reply.timeout_ms)};
 }
 
-/// Sends the handshake, and hangs up. A learner that catches up counts that as a ping (core/clients/handshakes.cpp).
-void attempt_to_resume(server::Queries& queries, const Caller& caller, const SessionSecret& secret) {
-    const Descriptor socket(socket_to_core(queries, caller));
-    const auto frame = handshake_of(secret);
-    if (socket.get() >= 0) ::send(socket.get(), frame.data(), frame.size(), MSG_NOSIGNAL);
+void call_without_waiting(server::Queries& queries, const Caller& caller, const server::SessionCall& call) {
+    queries.ask([caller, call](server::CommandContext& context) {
+        context.call_session(caller, call, [](const server::SessionAnswer&) {});
+    });
 }
 
-/// Sends the handshake and closeSession in one write. A client would wait for the connect reply in between, and by then
-/// a quick owner has taken its session back. Returns that reply, if there was one, once the server has disconnected.
-asio::awaitable<std::optional<wire::ConnectReply>> resume_and_close(server::Queries& queries, const Caller& caller,
-                                                                    SessionSecret secret) {
-    const auto frames = handshake_of(secret) + framed(wire::RequestHeader{1, wire::OpCode::kCloseSession});
+std::string credentials_of(const Caller& caller, const SessionSecret& secret) {
+    auto credentials = secret.text();
+    wire::Encoder out(credentials);
+    for (const auto& identity : caller.identities) {
+        out.put_counted(identity.scheme);
+        out.put_counted(identity.id);
+    }
+    return credentials;
+}
 
-    const auto executor = co_await asio::this_coro::executor;
-    const int descriptor = socket_to_core(queries, caller);
-    if (descriptor < 0) co_return std::nullopt;
-    using Local = asio::local::stream_protocol;
-    const auto socket = std::make_shared<Local::socket>(executor, Local(), descriptor);
-    asio::steady_timer limit(executor, CallerSessions::kOperationMax);
-    limit.async_wait([socket](const boost::system::error_code&) { socket->close(); });
+/// A caller that has hung up may have retried at another member long ago. Its request must not take the session back.
+asio::awaitable<void> await_grant(const Call& call, Ticket& ticket, Clock::time_point deadline) {
+    auto& exchange = *call.request.exchange;
+    if (!ticket.granted) ticket.on_grant = [&exchange] { exchange.wake(); };
+    for (;;) {
+        if (exchange.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
+        if (ticket.granted) co_return;
+        if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
+        co_await exchange.wait_until(deadline);
+    }
+}
 
-    std::string received;
-    co_await asio::async_write(*socket, asio::buffer(frames), kAsValue);
-    co_await asio::async_read(*socket, asio::dynamic_buffer(received), kAsValue);
-    co_return wire::decode_connect_reply(received.erase(0, wire::kFramePrefixBytes));
+asio::awaitable<void> pause_for(client::Millis duration) {
+    asio::steady_timer pause(co_await asio::this_coro::executor, duration);
+    co_await pause.async_wait(kAsValue);
 }
 
 /// The server checks a new session's identities and tenant limits at its first request. That request should not be a
 /// write, whose outcome would be unknown if the server then closed the connection.
 void require_admitted(const std::error_code& first_result) {
     if (first_result == client::Errc::kSessionClosedRequireAuth || first_result == client::Errc::kAuthFailed)
-        throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
-    if (first_result)
-        fail_not_serving("the server did not admit the session: it has lost its quorum, or a limit is reached");
+        fail_not_authenticated();
+    if (first_result) fail_not_admitted();
 }
-
-/// Member order matters: the client is destroyed before the slot is released.
-struct Attachment {
-    std::shared_ptr<void> slot;
-    CallerClient client;
-};
 
 }  // namespace
 
@@ -129,14 +144,6 @@ std::string SessionSecret::text() const {
     return encode_value(bytes, Format::kHex, bytes.size()).value;
 }
 
-struct CallerSessions::Slots {
-    /// The address is empty unless a session is being opened.
-    std::set<std::pair<SessionId, std::string>> taken;
-    std::multiset<std::string> without_permit;  // the callers' addresses
-    // Cancelled when a slot is released; also expires periodically, so that waiters check their deadlines.
-    asio::steady_timer freed;
-};
-
 CallerSessions::CallerSessions(asio::io_context& io, const config::Config& config, server::Queries& queries,
                                http::Capacity& capacity, const ReadGate& gate)
     : config_(config),
@@ -145,13 +152,22 @@ CallerSessions::CallerSessions(asio::io_context& io, const config::Config& confi
       capacity_(capacity),
       gate_(gate),
       idle_timer_(io),
-      slots_(std::make_shared<Slots>(Slots{.taken = {}, .without_permit = {}, .freed = asio::steady_timer(io)})),
+      room_(std::make_shared<AttachmentRoom>(capacity.shared_from_this())),
+      attachments_(std::make_shared<Attachments>(executor_, room_)),
       opened_(config, queries) {
+    capacity_.on_shortage([this] {
+        if (attachments_->drop_longest_idle()) return true;
+        if (shared_permits_.empty() || !evict_shared()) return false;
+        return_shared_permits();
+        return true;
+    });
     close_idle_later();
 }
 
 void CallerSessions::stop() {
+    capacity_.on_shortage({});
     idle_timer_.cancel();
+    attachments_->stop();
     shared_.clear();
 }
 
@@ -163,32 +179,45 @@ asio::awaitable<bool> CallerSessions::require_serving() const {
     co_return status.has_space_for_writes;
 }
 
-CallerClient CallerSessions::connect(const Caller& caller, client::Options options) const {
+asio::awaitable<void> CallerSessions::require_serving(const Caller& caller, const SessionSecret& secret) const {
+    try {
+        co_await require_serving();
+    } catch (const RequestFailed&) {
+        call_without_waiting(queries_, caller, call_in(secret));  // see Handshakes::note_attempt()
+        throw;
+    }
+}
+
+CallerClient CallerSessions::connect(const Caller& caller, client::Options options,
+                                     std::shared_ptr<Attachments::Flags> flags) const {
     options.operation_timeout = kOperationMax;
     options.connect_timeout = kOperationMax / 2;
     options.backoff_max = client::Millis{500};
     options.request_bytes_max = config_.net.frame_bytes_max;
-    options.open_socket = [&queries = queries_, caller] { return socket_to_core(queries, caller); };
+    options.open_socket = [&queries = queries_, caller, flags = std::move(flags)] {
+        return socket_to_core(queries, caller, flags);
+    };
     return std::make_shared<client::Client>(executor_, "localhost", options);
 }
 
 // --- shared sessions -------------------------------------------------------------------------------------------------
 
-asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
+asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller, Hold hold) {
     bool has_space = true;
     if (!shared_.contains(caller.identities) || !gate_.has_quorum()) has_space = co_await require_serving();
     if (!shared_.contains(caller.identities)) {
         // On a full disk, keep the space reserved for sessions for clients that can still read.
         if (!has_space) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
-        make_room_for_shared();
-        shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
+        make_room_for_shared(hold);
+        shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {}, nullptr)}));
     }
     const auto session = shared_.at(caller.identities);
     session->used = Clock::now();
     auto client = session->client;
     if (session->admitted) co_return client;
     const auto [error] = co_await client->sync("/", kAsValue);
-    if (error) std::erase_if(shared_, [&](const auto& entry) { return entry.second == session; });
+    if (const auto found = shared_.find(caller.identities); error && found != shared_.end() && found->second == session)
+        shared_.erase(found);
     require_admitted(error);
     session->admitted = true;
     co_return client;
@@ -196,15 +225,33 @@ asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
 
 /// More than the waiting locks of the port's own share, because each of those holds a shared session.
 std::size_t CallerSessions::shared_own() const { return capacity_.share().connections * 5 / 8; }
+std::size_t CallerSessions::shared_for_writes() const { return shared_own() / 5; }
 
-void CallerSessions::make_room_for_shared() {
-    if (shared_.size() < shared_own() + shared_permits_.size()) return;
-    if (auto permit = capacity_.try_acquire(http::Capacity::Use::kSession))
-        return shared_permits_.push_back(std::move(permit));
-    const auto need = [](const auto& entry) { return std::pair(entry.second->client.use_count(), entry.second->used); };
-    const auto spare = std::ranges::min_element(shared_, {}, need);
-    if (spare->second->client.use_count() > 1) fail_not_serving("too many different callers write at once: try again");
-    shared_.erase(spare);
+void CallerSessions::make_room_for_shared(Hold hold) {
+    const auto left_to_writes = hold == Hold::kBriefly ? 0 : shared_for_writes();
+    while (shared_.size() + left_to_writes >= shared_own() + shared_permits_.size()) {
+        if (auto permit = capacity_.try_acquire(http::Capacity::Use::kSession)) {
+            shared_permits_.push_back(std::move(permit));
+        } else if (!evict_shared()) {
+            fail_not_serving("too many different callers write or wait for locks at once: try again");
+        }
+    }
+}
+
+bool CallerSessions::evict_shared() {
+    std::vector<decltype(shared_)::iterator> idle;
+    for (auto entry = shared_.begin(); entry != shared_.end(); ++entry)
+        if (entry->second->client.use_count() == 1) idle.push_back(entry);
+    if (idle.empty()) return false;
+    const auto middle = idle.begin() + (std::ssize(idle) - 1) / 2;
+    std::ranges::nth_element(idle, middle, {}, [](const auto& entry) { return entry->second->used; });
+    std::for_each(idle.begin(), middle + 1, [this](const auto& entry) { shared_.erase(entry); });
+    return true;
+}
+
+void CallerSessions::return_shared_permits() {
+    const auto wanted = shared_.size() + shared_for_writes();
+    shared_permits_.resize(std::min(shared_permits_.size(), wanted - std::min(wanted, shared_own())));
 }
 
 void CallerSessions::close_idle_later() {
@@ -214,105 +261,145 @@ void CallerSessions::close_idle_later() {
         std::erase_if(shared_, [](const auto& entry) {
             return entry.second->client.use_count() == 1 && Clock::now() - entry.second->used >= kIdleMax;
         });
-        shared_permits_.resize(shared_.size() - std::min(shared_.size(), shared_own()));
+        return_shared_permits();
         close_idle_later();
     });
 }
 
 asio::awaitable<CallerClient> CallerSessions::named_or_shared(const Call& call) {
-    return names_session(call.request) ? attach(call) : shared(call.caller);
+    return names_session(call.request) ? attach_for(call, "") : shared(call.caller, Hold::kBriefly);
 }
 
 asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
     if (names_session(call.request))
         throw BadRequest{"this write cannot be made in a session: leave out the header X-Zabd-Session"};
-    return shared(call.caller);
+    return shared(call.caller, Hold::kBriefly);
 }
 
 // --- owned sessions --------------------------------------------------------------------------------------------------
 
-asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Millis timeout) {
-    co_await require_serving();
-    const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
-    co_await opened_.require_room(call.caller.address);
-    timeout = config_.core.sessions.negotiate(timeout);
-    auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
-    const auto [error] = co_await client->sync("/", kAsValue);
-    require_admitted(error);
-    opened_.add(client->session().id, call.caller.address);  // after session(), it outlives its client
-    co_return client;
+asio::awaitable<server::SessionAnswer> CallerSessions::call_core(const Caller& caller, server::SessionCall call,
+                                                                 Deadline deadline) const {
+    server::SessionAnswer answer;
+    for (client::Millis pause{10};; pause *= 2) {
+        call.limit = std::chrono::ceil<client::Millis>(deadline - Clock::now());
+        auto calling = begin_on_core(queries_, [&](server::CommandContext& context, Resume resume) {
+            context.call_session(caller, call, [&answer, resume = std::move(resume)](const auto& given) mutable {
+                answer = given;
+                resume();
+            });
+        });
+        co_await std::move(calling);
+        if (answer.connected || Clock::now() + pause >= deadline) co_return answer;
+        co_await pause_for(pause);
+    }
 }
 
-asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
+asio::awaitable<TicketPtr> CallerSessions::take_alone(const Call& call, SessionId session) {
+    auto turn = turns_->enter({.session = session});
+    co_await await_grant(call, *turn, Clock::now() + kQueuedMax);
+    attachments_->drop(session);
+    co_return turn;
+}
+
+asio::awaitable<SessionSecret> CallerSessions::open(const Call& call, client::Millis timeout) {
+    const auto& caller = call.caller;
+    if (!gate_.has_quorum()) co_await require_serving();
+    auto place = co_await opened_.reserve(caller.address);
+    // Any read would do: it is checked, and it counts for rate limits.
+    const server::SessionCall opening{.timeout = config_.core.sessions.negotiate(timeout),
+                                      .request = wire::OpCode::kWhoAmI};
+    const auto answer = co_await call_core(caller, opening, Clock::now() + kOperationMax);
+    if (!answer.connected || answer.connected->session == SessionId::kNone) fail_not_admitted();
+    const auto secret = secret_in(*answer.connected);
+    opened_.add(secret.session.id, caller.address, std::move(place));
+    if (answer.result == wire::ErrorCode::kOk) co_return secret;
+    auto closing = call_in(secret, wire::OpCode::kCloseSession);
+    closing.limit = kOperationMax;
+    call_without_waiting(queries_, caller, closing);
+    if (answer.result == wire::ErrorCode::kSessionClosedRequireAuth) fail_not_authenticated();
+    fail_not_admitted();
+}
+
+asio::awaitable<SessionSecret> CallerSessions::renew(const Call& call) {
     const auto secret = require_session(call.request);
-    try {
-        co_await require_serving();
-    } catch (const RequestFailed&) {
-        attempt_to_resume(queries_, call.caller, secret);
-        throw;
-    }
-    const auto attachment = std::make_shared<Attachment>();
-    attachment->slot = co_await slot_to_resume(call, secret.session.id);
-    attachment->client =
-        connect(call.caller, {.session_timeout = secret.timeout, .session = secret.session, .renew_session = false});
-    static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
-    const auto [error] = co_await attachment->client->connected(kOperationMax, kAsValue);
-    if (error == client::Errc::kSessionExpired) throw RequestFailed{session_ended_reply()};
-    if (error) fail_not_serving(kNotConfirmed);
-    co_return CallerClient(attachment, attachment->client.get());
+    if (!gate_.has_quorum()) co_await require_serving(call.caller, secret);
+    const auto turn = co_await take_alone(call, secret.session.id);
+    const auto renewal = call_in(secret);
+    const auto answer = co_await call_core(call.caller, renewal, Clock::now() + kOperationMax);
+    if (!answer.connected) fail_not_serving(kNotConfirmed);
+    if (answer.connected->session == SessionId::kNone) throw RequestFailed{session_ended_reply()};
+    co_return secret_in(*answer.connected);
 }
 
 /// The owner's reconnect may cut our connection: after our closeSession, which then takes effect a little later, or
 /// while the leader revalidates the session for us. So check and retry.
 asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
     constexpr client::Millis kPause{20};
+    if (!gate_.has_quorum()) co_await require_serving();
+    const auto turn = co_await take_alone(call, secret.session.id);
+    const auto closing = call_in(secret, wire::OpCode::kCloseSession);
     bool resumed = false;
     for (const auto deadline = Clock::now() + kOperationMax; Clock::now() < deadline;) {
-        co_await require_serving();
-        const auto slot = co_await slot_to_resume(call, secret.session.id);
-        const auto reply = co_await resume_and_close(queries_, call.caller, secret);
-        if (reply && reply->session == SessionId::kNone) co_return resumed;
-        resumed = resumed || reply.has_value();
+        const auto answer = co_await call_core(call.caller, closing, deadline);
+        if (!answer.connected) break;
+        if (answer.connected->session == SessionId::kNone) co_return resumed;
+        if (answer.result == wire::ErrorCode::kOk) co_return true;
+        resumed = true;
         const bool open = co_await is_open(secret.session.id);
-        if (resumed && !open) co_return true;
-        asio::steady_timer pause(executor_, kPause);
-        co_await pause.async_wait(kAsValue);
+        if (!open) co_return true;
+        co_await pause_for(kPause);
     }
     if (!resumed) fail_not_serving(kNotConfirmed);
     throw RequestFailed{error_reply(504, "Timeout", "the session did not end in time: try again")};
 }
 
-asio::awaitable<std::shared_ptr<void>> CallerSessions::slot_to_resume(const Call& call, SessionId id) {
-    auto slot = co_await acquire_slot(id, call.caller.address);
-    // The caller may have retried at another member long ago, so this request may be stale.
-    if (call.request.exchange->hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
-    co_return slot;
+asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) { return attach_for(call, "/" + call.rest); }
+
+asio::awaitable<CallerClient> CallerSessions::attach_for(const Call& call, std::string lock) {
+    const auto secret = require_session(call.request);
+    const SessionTurns::Wish wish{secret.session.id, credentials_of(call.caller, secret), std::move(lock)};
+    const auto deadline = Clock::now() + kQueuedMax;
+    CallerClient owner;
+    for (TicketPtr place; !owner;) {
+        if (!gate_.has_quorum()) co_await require_serving(call.caller, secret);
+        auto turn = turns_->enter(wish);
+        co_await await_grant(call, *turn, deadline);
+        owner = co_await join(wish, turn);
+        if (owner) break;
+        if (!place) place = room_->enter(call.caller.address);
+        while (!place->granted)
+            if (!attachments_->drop_longest_idle()) break;
+        if (!place->granted) {
+            turn.reset();  // the session's renewals need no room
+            co_await await_grant(call, *place, deadline);
+            continue;
+        }
+        const auto flags = std::make_shared<Attachments::Flags>();
+        auto made = connect(
+            call.caller, {.session_timeout = secret.timeout, .session = secret.session, .renew_session = false}, flags);
+        static_cast<void>(made->session());  // from now on its destructor leaves the session open
+        owner = attachments_->add(wish.session, {wish.credentials, std::move(place), flags, std::move(made)}, turn);
+    }
+    if (owner->state() == client::State::kConnected) co_return owner;
+    const auto [error] = co_await owner->connected(kOperationMax, kAsValue);
+    if (error == client::Errc::kSessionExpired) throw RequestFailed{session_ended_reply()};
+    if (error) fail_not_serving(kNotConfirmed);
+    co_return owner;
 }
 
-asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {
-    const auto deadline = Clock::now() + kOperationMax;
-    const std::pair key(id, id == SessionId::kNone ? address : "");
-    auto& own = slots_->without_permit;
-    http::Permit permit;
-    const auto has_room = [&] {
-        if (own.size() < kAttachedOwn && own.count(address) < kAttachedOwn / 2) return true;
-        permit = capacity_.try_acquire(http::Capacity::Use::kSession);
-        return permit != nullptr;
-    };
-    while (slots_->taken.contains(key) || !has_room()) {
-        if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
-        if (slots_->freed.expiry() <= Clock::now()) slots_->freed.expires_after(kOperationMax / 10);
-        co_await slots_->freed.async_wait(kAsValue);
+/// A kept client may not have noticed yet that its session has moved.
+asio::awaitable<CallerClient> CallerSessions::join(const SessionTurns::Wish& wish, const TicketPtr& turn) {
+    if (config_.ensemble && attachments_->is_idle(wish.session)) {
+        auto query = [id = wish.session](server::QueryContext& context) {
+            const auto inspector = context.core().inspect();
+            const auto session = inspector.session(id);
+            return session && session->connection && decides_attachments(inspector);
+        };
+        const bool is_connected = co_await ask(queries_, query);
+        if (!is_connected) attachments_->drop(wish.session);
     }
-    slots_->taken.insert(key);
-    const auto counted = permit ? own.end() : own.insert(address);
-    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(slots_), key, permit, counted](void*) {
-        const auto slots = weak.lock();
-        if (!slots) return;
-        slots->taken.erase(key);
-        if (!permit) slots->without_permit.erase(counted);
-        slots->freed.cancel();
-    });
+    co_return attachments_->join(wish.session, wish.credentials, turn);
 }
 
 asio::awaitable<bool> CallerSessions::is_open(SessionId id) const {

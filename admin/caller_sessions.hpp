@@ -1,22 +1,26 @@
-// The sessions in which HTTP callers write. Each connection is a socket pair with the core at its other end, which
-// knows the caller's address and identities. So ACLs, limits, flow control and the audit log treat it like any client.
+// The sessions in which HTTP callers write. The core knows the caller's address and identities. So ACLs, limits, flow
+// control and the audit log treat each connection like any client's.
 //
 // - Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax without use,
 //   or evicted for another caller.
-// - A session from POST /api/v1/sessions is connected (attached) only while a request with its secret runs. So only its
-//   owner keeps it alive, and any member can serve the next request.
+// - A session from POST /api/v1/sessions is *owned*. It is connected (attached) only for requests with its secret. So
+//   only its owner keeps it alive, and any member can serve the next request.
+// - To open, renew or close it takes a server::SessionCall, which needs no descriptor. Writes need a C++ client, whose
+//   connection is a socket pair (owned/attachments.hpp).
 //
-// Order     A session has one connection, so its requests at this member run one at a time, and must not wait long
-//           while attached. A request at another member moves the session there; a write in flight then fails with
-//           kConnectionLoss.
-// Bounds    Some shared sessions and kAttachedOwn attached ones are always possible. One address gets half of the
-//           latter, because it may be throttled and hold them for long. More need a permit of the http::Capacity, for
-//           which a request waits up to kOperationMax. OpenedSessions limits the owned sessions.
+// Order     A session has one connection, for which its requests at this member take turns (owned/session_turns.hpp).
+//           So they must not wait long while attached. A request at another member moves the session there; a write in
+//           flight then fails with kConnectionLoss. Different sessions do not wait for each other, except for room.
+// Bounds    Some shared sessions are always possible, and more need a permit of the http::Capacity. AttachmentRoom
+//           limits the clients of owned sessions, and OpenedSessions their number. A request waits up to kQueuedMax for
+//           its turn and for room.
 // Errors    A function that cannot return a connected client throws RequestFailed. Nothing was written then.
 // Threads   Used on the admin thread only. Arguments must outlive the coroutines.
 #pragma once
 
-#include "admin/opened_sessions.hpp"
+#include "admin/owned/attachments.hpp"
+#include "admin/owned/opened_sessions.hpp"
+#include "admin/owned/session_turns.hpp"
 #include "admin/services.hpp"
 #include "base/ids.hpp"
 #include "client/options.hpp"
@@ -27,16 +31,13 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
-namespace zabd::client {
-class Client;
-}
 
 namespace zabd::admin {
 
@@ -55,23 +56,25 @@ struct SessionSecret {
     [[nodiscard]] std::string text() const;
 };
 
-/// Hold it while an operation runs. An owned session stays attached until the last copy is released.
-using CallerClient = std::shared_ptr<client::Client>;
-
 class CallerSessions {
 public:
-    static constexpr std::size_t kAttachedOwn = 32;
     static constexpr std::chrono::seconds kIdleMax{60};
     static constexpr std::chrono::milliseconds kOperationMax{5000};  // for each operation, and to connect
+    static constexpr std::chrono::seconds kQueuedMax{20};
 
     /// The references must outlive this object.
     CallerSessions(boost::asio::io_context& io, const config::Config& config, server::Queries& queries,
                    http::Capacity& capacity, const ReadGate& gate);
 
-    [[nodiscard]] boost::asio::awaitable<CallerClient> shared(const Caller& caller);
+    /// Callers that wait hold their session for long. So they leave some sessions to those that only write.
+    enum class Hold : std::uint8_t { kWhileWaiting, kBriefly };
+    [[nodiscard]] boost::asio::awaitable<CallerClient> shared(const Caller& caller, Hold hold = Hold::kWhileWaiting);
     /// Opens an owned session.
-    [[nodiscard]] boost::asio::awaitable<CallerClient> open(const Call& call, client::Millis timeout);
-    /// Attaches the session in X-Zabd-Session, which renews it. Throws BadRequest if the header is missing.
+    [[nodiscard]] boost::asio::awaitable<SessionSecret> open(const Call& call, client::Millis timeout);
+    /// The session in X-Zabd-Session. Returns its present secret. Throws BadRequest if the header is missing.
+    [[nodiscard]] boost::asio::awaitable<SessionSecret> renew(const Call& call);
+    /// Attaches that session for a request about the lock in Call::rest. Until the client is released, this member runs
+    /// no other request of the session for that lock. The client's operations renew the session.
     [[nodiscard]] boost::asio::awaitable<CallerClient> attach(const Call& call);
     [[nodiscard]] boost::asio::awaitable<CallerClient> named_or_shared(const Call& call);
     /// For work that would keep an owned session attached for too long. Throws BadRequest if the request names a
@@ -92,16 +95,30 @@ private:
         std::chrono::steady_clock::time_point used{};
         bool admitted = false;
     };
-    struct Slots;
+    using Deadline = std::chrono::steady_clock::time_point;
 
     boost::asio::awaitable<bool> require_serving() const;
-    [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options) const;
-    boost::asio::awaitable<std::shared_ptr<void>> slot_to_resume(const Call& call, SessionId id);
-    void make_room_for_shared();
+    /// Without a quorum, the attempt still counts as a sign of life.
+    boost::asio::awaitable<void> require_serving(const Caller& caller, const SessionSecret& secret) const;
+    /// `flags` is null for a shared session.
+    [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options,
+                                       std::shared_ptr<Attachments::Flags> flags) const;
+    void make_room_for_shared(Hold hold);
+    /// Closes the older half of the shared sessions that are not in use. False: there is none.
+    bool evict_shared();
+    void return_shared_permits();
     [[nodiscard]] std::size_t shared_own() const;
+    [[nodiscard]] std::size_t shared_for_writes() const;
     void close_idle_later();
-    /// Waits for exclusive use of a session. Pass SessionId::kNone to open one; an address opens one at a time.
-    boost::asio::awaitable<std::shared_ptr<void>> acquire_slot(SessionId id, std::string address);
+
+    boost::asio::awaitable<CallerClient> attach_for(const Call& call, std::string lock);
+    /// In the session's turn. Null: it has no client.
+    boost::asio::awaitable<CallerClient> join(const SessionTurns::Wish& wish, const TicketPtr& turn);
+    /// Waits until the session has no other request here.
+    boost::asio::awaitable<TicketPtr> take_alone(const Call& call, SessionId session);
+    /// Repeats the call until it has a connect reply, or the deadline has passed.
+    boost::asio::awaitable<server::SessionAnswer> call_core(const Caller& caller, server::SessionCall call,
+                                                            Deadline deadline) const;
 
     const config::Config& config_;
     server::Queries& queries_;
@@ -111,7 +128,9 @@ private:
     std::map<std::vector<wire::Id>, std::shared_ptr<Shared>> shared_;  // by the callers' identities
     std::vector<http::Permit> shared_permits_;                         // for those beyond shared_own()
     boost::asio::steady_timer idle_timer_;
-    std::shared_ptr<Slots> slots_;  // a slot may outlive this object
+    std::shared_ptr<SessionTurns> turns_ = std::make_shared<SessionTurns>();
+    std::shared_ptr<AttachmentRoom> room_;
+    std::shared_ptr<Attachments> attachments_;
     OpenedSessions opened_;
 };
 

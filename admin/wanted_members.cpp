@@ -164,7 +164,7 @@ asio::awaitable<bool> WantedMembers::store(const View& view, std::string text) {
     const auto refusal = "cannot write " + std::string(znode::kWantedRecordPath) + " yet: ";
     const auto caller = server_itself(services_.config);
     try {
-        const auto session = co_await services_.sessions.shared(caller);
+        const auto session = co_await services_.sessions.shared(caller, CallerSessions::Hold::kBriefly);
         if (view.record) {
             const client::VersionOptions options{.version = view.record->stat.version};
             co_await session->set(znode::kWantedRecordPath, text, options);
@@ -232,7 +232,7 @@ asio::awaitable<bool> WantedMembers::apply(const View& view, const core::WantedC
         .version = view.members.version,
         .still_wanted = [this] { return leads(); }};
     try {
-        const auto session = co_await services_.sessions.shared(caller);
+        const auto session = co_await services_.sessions.shared(caller, CallerSessions::Hold::kBriefly);
         auto work = apply_membership_change(*session, member_change_of(change), options);
         co_await std::move(work);
         server::log_info("wanted members: {} {}", change.line ? "added" : "removed", wire::server_key(change.server));

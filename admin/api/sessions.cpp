@@ -11,7 +11,7 @@
 #include "base/number.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
-#include "client/client.hpp"
+#include "client/options.hpp"
 #include "server/system/process.hpp"
 
 #include <fmt/format.h>
@@ -222,8 +222,7 @@ asio::awaitable<http::Response> close_session(Services& services, Call call) {
 // POST /api/v1/sessions, sessions/renew and sessions/close: a caller opens, renews and closes its own session.
 
 /// A key rotation changes the secret, so each renewal returns it.
-http::Response secret_reply(const client::Client& client, unsigned status) {
-    const SessionSecret secret{.session = client.session(), .timeout = client.session_timeout()};
+http::Response secret_reply(const SessionSecret& secret, unsigned status) {
     return json_reply(
         {{"id", hex(secret.session.id)}, {"timeout_ms", secret.timeout.count()}, {"secret", secret.text()}}, status);
 }
@@ -234,15 +233,15 @@ asio::awaitable<http::Response> open_owned(Services& services, Call call) {
     const auto timeout_ms = body.number("timeout_ms", 1, std::numeric_limits<std::int32_t>::max());
     body.finish();
     const auto timeout = timeout_ms ? client::Millis(*timeout_ms) : client::Options().session_timeout;
-    const auto owner = co_await services.sessions.open(call, timeout);
-    co_return secret_reply(*owner, 201);
+    const auto secret = co_await services.sessions.open(call, timeout);
+    co_return secret_reply(secret, 201);
 }
 
 asio::awaitable<http::Response> renew_owned(Services& services, Call call) {
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
-    const auto owner = co_await services.sessions.attach(call);
-    co_return secret_reply(*owner, 200);
+    const auto secret = co_await services.sessions.renew(call);
+    co_return secret_reply(secret, 200);
 }
 
 asio::awaitable<http::Response> close_owned(Services& services, Call call) {

@@ -5,6 +5,19 @@
 namespace zabd::http {
 
 Permit Capacity::try_acquire(Use use) {
+    auto permit = acquire_free(use);
+    while (!permit && use != Use::kBrief && use != Use::kSession && reclaim_ && reclaim_()) permit = acquire_free(use);
+    return permit;
+}
+
+Permit Capacity::try_acquire_session(std::size_t spare) {
+    if (!lender_ || !lender_({.connections = loan_.connections, .sessions = loan_.sessions + 1 + spare}, true))
+        return nullptr;
+    lender_(loan_, false);
+    return acquire_free(Use::kSession);
+}
+
+Permit Capacity::acquire_free(Use use) {
     auto& count = in_use_[std::to_underlying(use)];
     ++count;
     if (in_use(Use::kBrief) > share_.brief || !fit_loan(true)) {

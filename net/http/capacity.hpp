@@ -47,13 +47,19 @@ public:
 
     [[nodiscard]] const Share& share() const { return share_; }
     [[nodiscard]] Permit try_acquire(Use use);
+    /// For a session that could wait. Refuses it unless the lender could lend `spare` more sessions besides.
+    [[nodiscard]] Permit try_acquire_session(std::size_t spare);
+    /// Before a connection or a waiting request is refused, `reclaim` may release idle sessions. It says whether it has.
+    void on_shortage(std::function<bool()> reclaim) { reclaim_ = std::move(reclaim); }
     [[nodiscard]] std::size_t in_use(Use use) const { return in_use_[std::to_underlying(use)]; }
 
 private:
+    [[nodiscard]] Permit acquire_free(Use use);
     bool fit_loan(bool grows);
 
     Share share_;
     Lender lender_;
+    std::function<bool()> reclaim_;
     Loan loan_;
     std::array<std::atomic<std::size_t>, std::to_underlying(Use::kSession) + 1> in_use_{};
 };

@@ -1,5 +1,6 @@
 """Ensembles of zabd whose members' disks hang or are full, and recover while the processes go on. Needs no root."""
 
+import contextlib
 import os
 import pathlib
 from typing import Any
@@ -38,3 +39,16 @@ class BadDiskEnsemble(Ensemble):
                                ZABD_SYNC_DELAY_FILE=str(directory / "hung"),
                                ZABD_FULL_DISK_FILE=str(directory / "full"))
         return member
+
+
+@contextlib.contextmanager
+def hanging_syncs(delay):
+    """The shim reads the file before each sync. A pipe in its place holds it until the end of the block."""
+    pipe = delay.with_name("pipe")
+    os.mkfifo(pipe)
+    with open(pipe, "r+b", buffering=0):
+        pipe.replace(delay)
+        try:
+            yield
+        finally:
+            delay.unlink()

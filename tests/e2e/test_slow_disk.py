@@ -1,6 +1,5 @@
 """A disk whose syncs take seconds: the log names it with its figures, writes wait, and nothing else does."""
 
-import contextlib
 import os
 import re
 import statistics
@@ -11,6 +10,7 @@ import pytest
 import harness
 import timings
 import wire
+from bad_disks import hanging_syncs
 from waiting import SECONDS, eventually, throughout
 from wire import Err, Op
 
@@ -30,19 +30,6 @@ def server(only_zabd, tmp_path):
                 "fsync.warningthresholdms": WARNING_MS}
     with harness.zabd(tmp_path / "server", environment=shim, config=settings) as server:
         yield server
-
-
-@contextlib.contextmanager
-def hanging_syncs(delay):
-    """The shim reads the file before each sync. A pipe in its place holds it until the end of the block."""
-    pipe = delay.with_name("pipe")
-    os.mkfifo(pipe)
-    with open(pipe, "r+b", buffering=0):
-        pipe.replace(delay)
-        try:
-            yield
-        finally:
-            delay.unlink()
 
 
 @pytest.mark.timed

@@ -193,6 +193,7 @@ const std::set<std::string> kSubjectDirectories{
     "admin/commands",
     "admin/metrics",
     "admin/locks",
+    "admin/owned",
     "admin/page",
     "admin/waiting",
     "programs/zabctl/commands",

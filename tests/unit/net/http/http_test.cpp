@@ -407,6 +407,18 @@ TEST_CASE("waiting reads leave room for locks and other requests, and the loan i
     CHECK(lent == Capacity::Loan{});
 }
 
+TEST_CASE("idle sessions give way to a connection, but not to another session", "[net][http]") {
+    const auto capacity = std::make_shared<Capacity>(
+        Capacity::Share{.connections = 0}, [](auto loan, bool) { return loan.connections + loan.sessions <= 2; });
+    CHECK_FALSE(capacity->try_acquire_session(2));
+    std::vector<Permit> idle{capacity->try_acquire_session(1), capacity->try_acquire_session(0)};
+    REQUIRE(capacity->in_use(Capacity::Use::kSession) == 2);
+    capacity->on_shortage([&] { return !std::exchange(idle, {}).empty(); });
+    CHECK_FALSE(capacity->try_acquire(Capacity::Use::kSession));
+    CHECK(capacity->try_acquire(Capacity::Use::kConnection));
+    CHECK(idle.empty());
+}
+
 TEST_CASE("stop ends what there is", "[net][http]") {
     bool ended = false;
     Loopback loopback{[&](Request) -> asio::awaitable<Response> {
