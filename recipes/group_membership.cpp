@@ -1,11 +1,11 @@
 #include "recipes/group_membership.hpp"
 
 #include "recipes/paths.hpp"
+#include "recipes/read_together.hpp"
 #include "recipes/recheck.hpp"
 #include "recipes/within.hpp"
 
 #include <algorithm>
-#include <span>
 #include <vector>
 
 namespace zabd::recipes {
@@ -15,7 +15,6 @@ using client::Errc;
 
 namespace {
 
-constexpr std::size_t kMembersPerRead = 64;  // nodes
 constexpr TreeCacheOptions kCacheOfMembers{
     .nodes_max = SIZE_MAX, .bytes_max = SIZE_MAX, .events_max = 1, .children_only = true, .strict = true};
 
@@ -58,9 +57,11 @@ asio::awaitable<Group::Members> Group::await_change() {
 std::optional<Group::Members> Group::members_if_changed(const TreeCache& cache) {
     Members members;
     Versions versions;
+    latest_join_ = {};
     for (const auto& id : cache.children(path_)) {
         const auto& [data, stat] = *cache.find(child_of(path_, id));
         members[id] = data;
+        latest_join_ = std::max(latest_join_, stat.czxid);
         versions[id] = follow_ == Follow::kData ? std::pair(stat.mzxid, stat.mtime) : std::pair(stat.czxid, stat.ctime);
     }
     if (last_returned_ == versions) return std::nullopt;
@@ -72,20 +73,9 @@ asio::awaitable<Group::Members> Group::read_members() {
     const auto [error, children] = co_await client_.children(path_, {.linearizable = true}, as_value);
     if (error != Errc::kNoNode) throw_if(error, path_);
     Members members;
-    for (std::span<const std::string> rest = children.names; !rest.empty();) {
-        const auto batch = rest.first(std::min(rest.size(), kMembersPerRead));
-        rest = rest.subspan(batch.size());
-        client::MultiRead reads;
-        for (const auto& id : batch) reads.get(child_of(path_, id));
-        auto [failed, results] = co_await client_.multi_read(reads, {}, as_value);
-        throw_if(failed, path_);
-        for (std::size_t i = 0; i < batch.size(); ++i) {
-            auto& node = results[i];
-            if (node.error == Errc::kNoNode) continue;  // deleted since it was listed
-            throw_if(node.error, child_of(path_, batch[i]));
-            members[batch[i]] = std::move(node.data);
-        }
-    }
+    auto nodes = co_await get_together(client_, children_of(path_, children.names));
+    for (std::size_t i = 0; i < nodes.size(); ++i)
+        if (auto& node = nodes[i]) members[children.names[i]] = std::move(node->data);
     co_return members;
 }
 

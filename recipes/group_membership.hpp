@@ -61,6 +61,8 @@ public:
     boost::asio::awaitable<Members> members();
     /// The first call returns the members at once. Later calls wait until the members differ from the last result.
     boost::asio::awaitable<Members> next();
+    /// The zxid at which the newest member of next()'s last result has joined.
+    [[nodiscard]] Zxid latest_join() const { return latest_join_; }
 
 private:
     /// For each member, the zxid and the time at which it was created or changed.
@@ -77,6 +79,7 @@ private:
     std::optional<TreeCache> cache_;  // from the first next() on
     std::chrono::steady_clock::time_point recheck_at_;
     std::optional<Versions> last_returned_;
+    Zxid latest_join_{};
 };
 
 }  // namespace zabd::recipes

@@ -27,10 +27,14 @@ struct PersistentEphemeral::Share {
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed
 PersistentEphemeral::PersistentEphemeral(const client::Handle& client, std::string path, std::string data,
                                          Leftover leftover, client::AclList acl)
+    : PersistentEphemeral(client, path, std::move(data), leftover, std::move(acl), Content::kAny) {}
+
+PersistentEphemeral::PersistentEphemeral(const client::Handle& client, const std::string& path, std::string data,
+                                         Leftover leftover, client::AclList acl, Content content)
     : share_(std::make_unique<Share>(
           Reconciler::of(client, path),
           std::make_shared<Reconciler::Owner>(std::make_shared<Reconciler::Value>(std::move(data)), leftover,
-                                              std::move(acl)))) {
+                                              std::move(acl), content == Content::kServiceInstance))) {
     share_->node->add(share_->owner);
 }
 
@@ -54,6 +58,7 @@ void PersistentEphemeral::guard_data() { share_->node->guard_data(*share_->owner
 asio::awaitable<void> PersistentEphemeral::close() { return Share::close(*share_); }
 const std::string& PersistentEphemeral::path() const { return share_->node->path(); }
 std::string PersistentEphemeral::data() const { return share_->owner->value->data; }
-boost::system::error_code PersistentEphemeral::failure() const { return share_->owner->failure; }
+boost::system::error_code PersistentEphemeral::failure() const { return share_->node->failure(*share_->owner); }
+bool PersistentEphemeral::stopped() const { return share_->owner->failure.failed(); }
 
 }  // namespace zabd::recipes

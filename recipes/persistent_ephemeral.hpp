@@ -8,7 +8,7 @@
 // Format    An ephemeral node at `path`. Missing parents are created as persistent nodes. As for Curator's
 //           PersistentNode (PersistentEphemeralNode), without a number in its name.
 // Rules     As long as this object lives and the client has a session, the node is created as soon as a watch event
-//           shows that it is missing. There is no polling.
+//           shows that it is missing. There is no polling. If it is deleted again and again, pauses grow up to a second.
 // Errors    If a reply is lost, the client reads the node to find out what happened. After retryable errors it
 //           retries, with exponential backoff. Any other error (kNoAuth, kNodeExists, ...) stops it, and established()
 //           and set_data() throw that error. If no call waits, it goes to Options::on_background_error.
@@ -17,8 +17,9 @@
 //
 // If another session owns the node at `path`, this object waits for the node's end, because that owner may be alive.
 // Leftover::kReplace replaces the node instead, unless a successor has taken the path while our session was expired.
-// An object whose node is replaced while its session lives stops with kNodeExists. So does an object that finds a node
-// which is not ephemeral.
+// If its node is replaced while its session lives, it reports kNodeExists, and comes back once the other node is gone.
+// It never takes the path back by force. An object that at first finds a node which is not ephemeral stops with that
+// error.
 // Objects of one client share the node. It has the data that were given last, and stays until all of them are closed.
 #pragma once
 
@@ -59,10 +60,18 @@ public:
     [[nodiscard]] const std::string& path() const;
     /// The data that this object wants.
     [[nodiscard]] std::string data() const;
-    /// The error that has stopped it; no error while it works.
+    /// The error that has stopped it, or kNodeExists while another node has replaced its own. established() and
+    /// set_data() throw it.
     [[nodiscard]] boost::system::error_code failure() const;
+    /// Whether failure() is final.
+    [[nodiscard]] bool stopped() const;
 
 private:
+    friend class ServiceRegistry;
+    enum class Content : std::uint8_t { kAny, kServiceInstance };
+    PersistentEphemeral(const client::Handle& client, const std::string& path, std::string data, Leftover leftover,
+                        client::AclList acl, Content content);
+
     struct Share;
     std::unique_ptr<Share> share_;
 };

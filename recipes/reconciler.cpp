@@ -59,7 +59,7 @@ void Reconciler::guard_data(Owner& owner) {
 }
 
 void Reconciler::remove(const std::shared_ptr<Owner>& owner) {
-    if (std::exchange(owner->left, true) || owner->failure) return;
+    if (owner->left.exchange(true) || owner->failure) return;
     std::erase(owners_, owner);
     removal_failure_ = {};
     step();
@@ -72,7 +72,7 @@ asio::awaitable<void> Reconciler::established(std::shared_ptr<Owner> owner) {
     for (;;) {
         if (owner->left) throw client::Failure(make_error_code(Errc::kClosed), path_ + ": the program has removed it");
         throw_if(value->refusal, path_);
-        throw_if(owner->failure, path_);
+        throw_if(failure(*owner), path_);
         if (present(*owner) && (settled_ || owner->accepted == value)) co_return;
         co_await changed_.wait();
     }
@@ -83,6 +83,11 @@ asio::awaitable<void> Reconciler::removed() {
     const auto waiting = waiting_;
     while (may_own_ && !settled_) co_await changed_.wait();
     if (removal_failure_) throw client::failure_at("remove " + path_, removal_failure_);
+}
+
+Reconciler::error_code Reconciler::failure(const Owner& owner) const {
+    const bool displaced = displaced_ && owner.session != SessionId::kNone && !owner.left && !owner.failure;
+    return displaced ? error_code(make_error_code(Errc::kNodeExists)) : owner.failure;
 }
 
 // --- the next step ---------------------------------------------------------------------------------------------------
@@ -103,11 +108,18 @@ void Reconciler::step() {
 }
 
 void Reconciler::step_towards(const std::shared_ptr<Owner>& owner) {
-    if (!seen_) return create(owner, std::nullopt);
+    if (!seen_) {
+        if (owner->session == SessionId::kNone || may_repair()) create(owner, std::nullopt);
+        return;
+    }
     if (!may_own_) return step_beside_foreign(owner, *seen_);
+    if (owner->is_instance && seen_->version != inspected_version_) return inspect(*seen_);
     if (owner->acl != acl_) return create(owner, seen_);
-    const bool overwritten = owner->guards_data && seen_->version != written_.version;
-    if (owner->value != written_.value || overwritten) return write(owner, seen_->czxid);
+    if (owner->value != written_.value) return write(owner, seen_->czxid);
+    if (overwritten_ || (owner->guards_data && seen_->version != written_.version)) {
+        if (may_repair()) write(owner, seen_->czxid);
+        return;
+    }
     owner->accepted = owner->value;
     for (const auto& each : owners_) each->session = SessionId{seen_->ephemeral_owner};
     settled_ = true;
@@ -118,11 +130,33 @@ void Reconciler::step_towards(const std::shared_ptr<Owner>& owner) {
 void Reconciler::step_beside_foreign(const std::shared_ptr<Owner>& owner, const client::Stat& stat) {
     const auto exists = make_error_code(Errc::kNodeExists);
     const bool had_node = owner->session != SessionId::kNone;
-    const bool evicted = had_node && owner->session == client_.session_id();
-    if (stat.ephemeral_owner == 0 || evicted) return refuse(owner, nullptr, exists);
-    const bool of_successor = had_node && owner->session != SessionId{stat.ephemeral_owner};
-    if (of_successor) return report_delay(exists);
-    if (owner->leftover == Leftover::kReplace) create(owner, stat);
+    const bool of_former_session = had_node && owner->session == SessionId{stat.ephemeral_owner};
+    if (!had_node && stat.ephemeral_owner == 0) return refuse(owner, nullptr, exists);
+    if ((!had_node || of_former_session) && owner->leftover == Leftover::kReplace) return create(owner, stat);
+    if (had_node && (owner->session == client_.session_id() || stat.ephemeral_owner == 0)) displaced_ = true;
+    const bool awaited = !had_node && waiting_.use_count() > 1;
+    if (!of_former_session && !awaited) report_delay(exists, "another client has taken it");
+}
+
+/// Whoever undoes each repair at once would otherwise keep both clients and the log busy.
+bool Reconciler::may_repair() {
+    constexpr client::Millis kCalm{2'000};
+    if (!has_passed(next_repair_)) {
+        pause_until(next_repair_);
+        return false;
+    }
+    if (has_passed(next_repair_ + kCalm)) repairs_.reset();
+    next_repair_ = deadline_in(repairs_.next());
+    return true;
+}
+
+void Reconciler::pause_until(Deadline end) {
+    busy_ = true;
+    pause_.expires_at(end);
+    pause_.async_wait([this, self = shared_from_this()](const error_code&) {
+        busy_ = false;
+        step();
+    });
 }
 
 // --- requests --------------------------------------------------------------------------------------------------------
@@ -141,14 +175,10 @@ auto Reconciler::then(auto handle) {
 }
 
 void Reconciler::retry_later(const error_code& error) {
-    if (error == Errc::kSystemError) report_delay(error);  // a limit of the server, which may last
+    if (error == Errc::kSystemError) report_delay(error, error.message());  // a limit of the server, which may last
     stale_ = true;
     present_ = false;
-    pause_.expires_after(backoff_.next());
-    pause_.async_wait([this, self = shared_from_this()](const error_code&) {
-        busy_ = false;
-        step();
-    });
+    pause_until(deadline_in(backoff_.next()));
 }
 
 void Reconciler::read() {
@@ -157,23 +187,42 @@ void Reconciler::read() {
         if (error) return give_up(error);
         seen_ = stat;
         present_ = stat && stat->ephemeral_owner != 0 && SessionId{stat->ephemeral_owner} == client_.session_id();
-        may_own_ = present_;
+        may_own_ = present_.load();
+        if (!stat || present_) displaced_ = false;
     };
     client_.exists(path_, {.watch = &watch_, .linearizable = !present_}, then(handle));
+}
+
+void Reconciler::inspect(const client::Stat& seen) {
+    const auto handle = [this, seen](const error_code& error, const client::NodeData& node) {
+        if (error == Errc::kNoNode || (!error && node.stat.mzxid != seen.mzxid)) {
+            stale_ = true;
+            return;
+        }
+        inspected_version_ = seen.version;
+        if (error || edits_.observe(node.data)) return;  // an ACL may keep the owner from reading
+        overwritten_ = true;
+        client_.report({make_error_code(Errc::kBadVersion),
+                        path_ + ": another client has overwritten the instance; the client restores it"});
+    };
+    client_.get(path_, {}, then(handle));
 }
 
 void Reconciler::create(const std::shared_ptr<Owner>& owner, const std::optional<client::Stat>& replaced) {
     const bool replaces_own = std::exchange(may_own_, true);
     stale_ = true;
     present_ = false;
-    if (!replaces_own) {  // if the reply is lost, any node of ours is this one
-        written_ = {owner->value};
+    const auto data = edits_.outgoing(owner->value->data);
+    const auto note_created = [this, owner, value = owner->value] {
+        written_ = {value};
         acl_ = owner->acl;
-    }
+        note_written(0);
+    };
+    if (!replaces_own) note_created();  // if the reply is lost, any node of ours is this one
     const auto handle = [=, this, value = owner->value](const error_code& error, const auto&) {
         if (!error) {
-            written_ = {value};
-            acl_ = owner->acl;
+            note_created();
+            displaced_ = false;
             owner->session = client_.session_id();
             return;
         }
@@ -183,9 +232,9 @@ void Reconciler::create(const std::shared_ptr<Owner>& owner, const std::optional
         if (!lost_race(error)) refuse(owner, value, error);
     };
     const auto options = with_acl(owner->acl, client::CreateMode::kEphemeral);
-    if (!replaced) return client_.create(path_, owner->value->data, options, then(handle));
+    if (!replaced) return client_.create(path_, data, options, then(handle));
     client::Multi replacement;
-    replacement.remove(path_, replaced->version).if_czxid(replaced->czxid).create(path_, owner->value->data, options);
+    replacement.remove(path_, replaced->version).if_czxid(replaced->czxid).create(path_, data, options);
     client_.multi(replacement, {}, then(handle));
 }
 
@@ -206,9 +255,17 @@ void Reconciler::write(const std::shared_ptr<Owner>& owner, Zxid czxid) {
     const auto handle = [this, owner, value = owner->value, before = std::exchange(written_, {})](
                             const error_code& error, const client::Stat& stat) {
         written_ = error ? before : Written{value, stat.version};
+        if (!error) note_written(stat.version);
         if (error && !lost_race(error)) refuse(owner, value, error);
     };
-    client_.set(path_, owner->value->data, {.czxid = czxid}, then(handle));
+    const auto version = owner->is_instance ? inspected_version_ : client::kAnyVersion;
+    client_.set(path_, edits_.outgoing(owner->value->data), {.version = version, .czxid = czxid}, then(handle));
+}
+
+void Reconciler::note_written(std::int32_t version) {
+    edits_.applied();
+    inspected_version_ = version;
+    overwritten_ = false;
 }
 
 void Reconciler::erase(Zxid czxid) {
@@ -247,7 +304,7 @@ void Reconciler::refuse(const std::shared_ptr<Owner>& owner, const std::shared_p
         if (owner->value == value) owner->value = owner->accepted;
         return;
     }
-    owner->failure = error;
+    owner->fail(error);
     std::erase(owners_, owner);
 }
 
@@ -255,7 +312,7 @@ void Reconciler::give_up(const error_code& error) {
     const bool session_ends = error == Errc::kClosed || error == Errc::kAuthFailed || error == Errc::kSessionExpired;
     if (!session_ends) removal_failure_ = error;
     if (owners_.empty() ? !session_ends : error != Errc::kClosed) report(error);
-    for (const auto& owner : std::exchange(owners_, {})) owner->failure = error;
+    for (const auto& owner : std::exchange(owners_, {})) owner->fail(error);
     stale_ = true;
     present_ = false;
     may_own_ = false;
@@ -268,9 +325,8 @@ void Reconciler::report(const error_code& error) {
         client_.report(client::failure_at((owners_.empty() ? "remove " : "cannot keep ") + path_, error));
 }
 
-void Reconciler::report_delay(const error_code& error) {
-    if (!std::exchange(delayed_, true))
-        client_.report({error, path_ + ": " + error.message() + "; the client keeps trying"});
+void Reconciler::report_delay(const error_code& error, const std::string& cause) {
+    if (!std::exchange(delayed_, true)) client_.report({error, path_ + ": " + cause + "; the client keeps trying"});
 }
 
 }  // namespace zabd::recipes

@@ -33,7 +33,7 @@ std::string text_of(const Json& object, const char* name) {
 }  // namespace
 
 std::string to_json(const ServiceInstance& instance) {
-    const Json json{
+    Json json{
         {"name", instance.name},
         {"id", instance.id},
         {"address", instance.address},
@@ -44,6 +44,7 @@ std::string to_json(const ServiceInstance& instance) {
         {"serviceType", instance.service_type},
         {"uriSpec", Json::parse(instance.uri_spec)},
     };
+    if (!instance.enabled) json["enabled"] = false;
     return json.dump();
 }
 
@@ -59,6 +60,7 @@ std::optional<ServiceInstance> parse_service_instance(std::string_view text) try
         .registered_ms = value_of<std::int64_t>(json, "registrationTimeUTC", 0),
         .service_type = value_of<std::string>(json, "serviceType", "DYNAMIC"),
         .uri_spec = text_of(json, "uriSpec"),
+        .enabled = value_of(json, "enabled", true),
     };
 } catch (const nlohmann::json::exception&) {
     return std::nullopt;

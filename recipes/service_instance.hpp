@@ -6,8 +6,8 @@
 // Effects   none.
 // Format    The payload is any JSON. Curator's Java code expects an object to name its class in "@class"; strings and
 //           numbers need no class.
-//           Unknown members (such as "enabled" of Curator 4 and later) are ignored. Missing members get the defaults
-//           below.
+//           "enabled" is written only if it is false, because old versions of Curator refuse that member.
+//           Unknown members are ignored. Missing members get the defaults below.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,7 @@ struct ServiceInstance {
     std::int64_t registered_ms = 0;        // time of registration, in ms since 1970
     std::string service_type = "DYNAMIC";  // Curator's STATIC and PERMANENT instances belong to no session
     std::string uri_spec = "null";         // JSON; Curator's description of a URI
+    bool enabled = true;                   // false: it is drained, and consumers leave it out
 
     friend bool operator==(const ServiceInstance&, const ServiceInstance&) = default;
 };

@@ -13,19 +13,30 @@ namespace asio = boost::asio;
 
 ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow,
                            const client::AclList& /*ignored*/)
-    : group_(client, child_of(base, service), follow) {}
+    : group_(client, child_of(base, service), Follow::kData), follow_(follow) {}
 
 asio::awaitable<ServiceInstances> ServiceWatch::next() {
-    const auto members = co_await group_.next();
+    for (;;) {
+        const auto members = co_await group_.next();
+        auto instances = enabled_among(members);
+        Roster roster{.members = members.size(), .latest_join = group_.latest_join()};
+        for (const auto& instance : instances) roster.enabled.push_back(instance.id);
+        if (follow_ == Follow::kMembers && roster == last_returned_) continue;
+        last_returned_ = std::move(roster);
+        co_return instances;
+    }
+}
+
+ServiceInstances ServiceWatch::enabled_among(const Group::Members& members) {
     auto known = std::exchange(parsed_, {});
     ServiceInstances instances;
     for (const auto& [id, data] : members) {
         auto entry = known.extract(data);
         const auto parsed = entry ? parsed_.insert(std::move(entry)).position
                                   : parsed_.emplace(data, parse_service_instance(data)).first;
-        if (const auto& instance = parsed->second) instances.push_back(*instance);
+        if (const auto& instance = parsed->second; instance && instance->enabled) instances.push_back(*instance);
     }
-    co_return instances;
+    return instances;
 }
 
 PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {
@@ -34,7 +45,8 @@ PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {
         const auto now = std::chrono::system_clock::now().time_since_epoch();
         instance.registered_ms = std::chrono::floor<client::Millis>(now).count();
     }
-    return join_group(client_, child_of(base_, instance.name), instance.id, to_json(instance), acl_);
+    const auto path = child_of(child_of(base_, instance.name), instance.id);
+    return {client_, path, to_json(instance), Leftover::kWait, acl_, PersistentEphemeral::Content::kServiceInstance};
 }
 
 asio::awaitable<void> ServiceRegistry::update(PersistentEphemeral& announced, ServiceInstance instance) {
@@ -56,6 +68,12 @@ asio::awaitable<std::vector<std::string>> ServiceRegistry::services() {
 }
 
 asio::awaitable<ServiceInstances> ServiceRegistry::instances(std::string service) {
+    auto instances = co_await all_instances(std::move(service));
+    std::erase_if(instances, [](const ServiceInstance& instance) { return !instance.enabled; });
+    co_return instances;
+}
+
+asio::awaitable<ServiceInstances> ServiceRegistry::all_instances(std::string service) {
     Group group(client_, child_of(base_, service));
     const auto members = co_await group.members();
     ServiceInstances instances;

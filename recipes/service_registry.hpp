@@ -10,6 +10,10 @@
 //           service discovery may use the same base.
 // Rules     An announced instance is a member of its service's group (group_membership.hpp): it is present as long as
 //           the client has a session. Nodes that are not service instances are ignored.
+//           A disabled instance is left out, as by Curator's providers. If somebody else disables an announced instance
+//           in its node, it stays disabled through updates and new sessions, until somebody enables it there. If
+//           somebody overwrites its name, id, address or ports, they are restored, and Options::on_background_error is
+//           told.
 // Errors    As for group_membership.hpp.
 // Use       All objects may outlive the client; their functions then fail with kClosed.
 #pragma once
@@ -20,6 +24,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -31,18 +36,30 @@ namespace zabd::recipes {
 
 using ServiceInstances = std::vector<ServiceInstance>;  // ordered by id
 
-/// Follows the instances of one service.
+/// Follows the enabled instances of one service.
 class ServiceWatch {
 public:
     ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service,
                  Follow follow = Follow::kMembers, const client::AclList& ignored = {});
 
-    /// The first call returns the instances at once. Later calls wait until instances have joined or left, or with
-    /// Follow::kData have changed their data.
+    /// The first call returns the instances at once. Later calls wait until instances have joined, left, or been
+    /// enabled or disabled, or with Follow::kData have changed their data.
     boost::asio::awaitable<ServiceInstances> next();
 
 private:
+    /// What must change for Follow::kMembers.
+    struct Roster {
+        std::size_t members = 0;
+        Zxid latest_join{};
+        std::vector<std::string> enabled{};
+        friend bool operator==(const Roster&, const Roster&) = default;
+    };
+
+    [[nodiscard]] ServiceInstances enabled_among(const Group::Members& members);
+
     Group group_;
+    Follow follow_;
+    std::optional<Roster> last_returned_;
     std::map<std::string, std::optional<ServiceInstance>> parsed_;  // by the data of the last list
 };
 
@@ -60,7 +77,10 @@ public:
 
     /// The names of all services, including those without instances.
     boost::asio::awaitable<std::vector<std::string>> services();
+    /// The enabled instances.
     boost::asio::awaitable<ServiceInstances> instances(std::string service);
+    /// The same with the disabled ones.
+    boost::asio::awaitable<ServiceInstances> all_instances(std::string service);
     [[nodiscard]] ServiceWatch watch(std::string_view service, Follow follow = Follow::kMembers) {
         return {client_, base_, service, follow};
     }

@@ -18,6 +18,7 @@ recipes::ServiceInstance inner_instance(const ServiceInstance& outer) {
     recipes::ServiceInstance instance{outer.name,     outer.id.empty() ? outer.id : node_name(outer.id),
                                       outer.address,  outer.port,
                                       outer.ssl_port, outer.payload};
+    instance.enabled = outer.enabled;
     try {
         static_cast<void>(recipes::to_json(instance));
     } catch (const std::exception& error) {
@@ -31,7 +32,7 @@ std::vector<ServiceInstance> outer_instances(const recipes::ServiceInstances& in
     std::vector<ServiceInstance> instances;
     instances.reserve(inner.size());
     for (const auto& one : inner)
-        instances.push_back({one.name, one.id, one.address, one.port, one.ssl_port, one.payload});
+        instances.push_back({one.name, one.id, one.address, one.port, one.ssl_port, one.payload, one.enabled});
     return instances;
 }
 
@@ -67,7 +68,8 @@ EphemeralNode::~EphemeralNode() = default;
 const std::string& EphemeralNode::path() const { return impl_->path; }
 
 bool EphemeralNode::present() const {
-    return unless_closed(false, [this] { return impl_->call(&PersistentEphemeral::present); });
+    const auto& origin = impl_->origin();
+    return !origin.thread->gone() && origin.handle.state() == client::State::kConnected && impl_->recipe()->present();
 }
 
 void EphemeralNode::set(std::string data) {
@@ -108,6 +110,10 @@ std::vector<std::string> ServiceRegistry::services() { return impl_->call(&recip
 
 std::vector<ServiceInstance> ServiceRegistry::instances(const std::string& service) {
     return outer_instances(impl_->call(&recipes::ServiceRegistry::instances, node_name(service)));
+}
+
+std::vector<ServiceInstance> ServiceRegistry::all_instances(const std::string& service) {
+    return outer_instances(impl_->call(&recipes::ServiceRegistry::all_instances, node_name(service)));
 }
 
 Watch ServiceRegistry::watch(const std::string& service,

@@ -9,6 +9,7 @@
 //
 // Errors    Everything throws Error. After a connection loss the client retries reads, but never writes.
 // Threads   Thread-safe: any number of threads may use one object at the same time. Each call blocks until it is done.
+//           Reads of local state, such as held() or a lookup in a TreeCache, need no other thread and no system call.
 // Use       Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
 //           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
 //           assigned or destroyed.
@@ -161,6 +162,10 @@ struct Options {
     std::size_t queued_bytes_max = 256u << 20;  // bytes of unanswered requests
     /// Connect to one of the nearest servers, by the round trip of TCP's handshake, in place of a random one.
     bool prefer_near = false;
+    /// False: the constructor of Client returns at once, unless a setting is invalid, and the client connects when it
+    /// can. on_background_error is told if it has no session after operation_timeout, and if a server refuses its
+    /// credentials. Until then the state is kSuspended, and calls wait as after a lost connection.
+    bool wait_for_session = true;
 };
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
@@ -254,7 +259,8 @@ class Grant;
 
 class Client {
 public:
-    /// Waits for a session. `servers` reads "a:2181,b:2181", and may end with a chroot such as "/app".
+    /// Waits for a session, unless Options::wait_for_session is false. `servers` reads "a:2181,b:2181", and may end with
+    /// a chroot such as "/app".
     explicit Client(std::string_view servers, const Options& options = {});
 
     /// Ends the session, within a second. Calls that wait in other threads fail with kClosed.
@@ -486,9 +492,9 @@ private:
 
 /// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor
 /// deletes it in the background. While another session has the node, such as that of a crashed predecessor, it waits.
-/// It gives up if another client replaces its node, or if an ACL or a quota refuses the new one. Then present() stays
-/// false, Options::on_background_error is told, and set() throws that error. Objects of one client with the same path
-/// share the node: the latest data count.
+/// If another client replaces its node, it comes back once that node is gone. If an ACL or a quota refuses the new node,
+/// it gives up. In both cases present() is false, Options::on_background_error is told, and set() throws that error.
+/// Objects of one client with the same path share the node: the latest data count.
 ///
 /// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
 class EphemeralNode {
@@ -523,6 +529,7 @@ struct ServiceInstance {
     std::optional<std::int32_t> port{};
     std::optional<std::int32_t> ssl_port{};
     std::string payload = "null";  // JSON
+    bool enabled = true;           // false: it is drained, and only all_instances() has it
 };
 
 /// Service discovery, with the nodes of Curator's: base/name/id. Lists of instances are ordered by id.
@@ -530,15 +537,18 @@ class ServiceRegistry {
 public:
     ServiceRegistry(const Client& client, std::string base, const std::vector<Acl>& acl = {});
 
-    /// Registers the instance for as long as the result lives, also in later sessions.
+    /// Registers the instance for as long as the result lives, also in later sessions. If somebody else disables it in
+    /// its node, it stays so until somebody enables it there. If somebody overwrites its address, that is restored.
     [[nodiscard]] EphemeralNode announce(const ServiceInstance& instance);
     /// Changes an announced instance in place, so it stays in all lists. Name and id cannot change, and may be empty.
     void update(EphemeralNode& announced, const ServiceInstance& instance);
     /// The names of all services, including those without instances.
     std::vector<std::string> services();
-    /// Fails with kNoAuth, and gives no shorter list, if the client may not read one of them.
+    /// The enabled instances. Fails with kNoAuth, and gives no shorter list, if the client may not read one of them.
     std::vector<ServiceInstance> instances(const std::string& service);
-    /// Reports the current instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
+    /// The same with the disabled ones.
+    std::vector<ServiceInstance> all_instances(const std::string& service);
+    /// Reports the enabled instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
     [[nodiscard]] Watch watch(const std::string& service,
                               std::function<void(const std::vector<ServiceInstance>&)> callback);
 

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace zabd::recipes::tests {
 
@@ -181,6 +182,38 @@ TEST_CASE("one whose node is replaced gives way, and says so", "[persistent_ephe
         co_await older.close();
         co_await expect(own_data(second), "newer");
         co_await newer.close();
+    });
+}
+
+TEST_CASE("one whose node is replaced comes back once that node is gone, and not by force", "[persistent_ephemeral]") {
+    const auto leftover = GENERATE(Leftover::kWait, Leftover::kReplace);
+    const auto mode = GENERATE(CreateMode::kEphemeral, CreateMode::kPersistent);
+    const Site site;
+    std::vector<std::string> reports;
+    run([&]() -> asio::awaitable<void> {
+        const client::Options options{
+            .on_background_error = [&](const auto& error) { reports.push_back(error.what()); }};
+        auto client = co_await site.connect(options);
+        auto other = co_await site.connect();
+        PersistentEphemeral node(client, kKeptPath, "ours", leftover);
+        co_await node.established();
+        client::Multi replacement;
+        replacement.remove(kKeptPath).create(kKeptPath, "theirs", {.mode = mode});
+        co_await other.multi(replacement);
+        co_await eventually([&] { return !reports.empty(); });
+        co_await site.expire(client);
+        co_await until_idle(client);
+        CHECK(node.failure() == Errc::kNodeExists);
+        CHECK_FALSE(node.stopped());
+        const auto standing = co_await other.get(kKeptPath);
+        CHECK(standing.data == "theirs");
+
+        co_await other.remove(kKeptPath);
+        co_await until_own(client, "ours");
+        co_await node.established();
+        CHECK_FALSE(node.failure());
+        CHECK(reports.front() == "/members/me: another client has taken it; the client keeps trying");
+        co_await node.close();
     });
 }
 

@@ -67,6 +67,22 @@ TEST_CASE("simple: an instance that changes stays in the list", "[simple]") {
     CHECK(refusal_of([&] { registry.update(announced, {"web", "other"}); }) == Errc::kBadArguments);
 }
 
+TEST_CASE("simple: a disabled instance leaves the list until it is enabled", "[simple]") {
+    const Site site;
+    const Client client(site.connection_string());
+    ServiceRegistry registry(client, "/services");
+    auto announced = registry.announce({"web", "one"});
+    std::atomic<std::size_t> watched = 0;
+    const auto watch = registry.watch("web", [&](const auto& all) { watched = all.size(); });
+    for (const bool enabled : {true, false, true}) {
+        registry.update(announced, {.enabled = enabled});
+        const std::size_t listed = enabled ? 1 : 0;
+        CHECK(comes_true([&] { return watched == listed; }));
+        CHECK(registry.instances("web").size() == listed);
+        CHECK(registry.all_instances("web").at(0).enabled == enabled);
+    }
+}
+
 TEST_CASE("simple: a leader changes its identifier and keeps its token", "[simple]") {
     const Site site;
     Client client(site.connection_string());

@@ -27,6 +27,12 @@ TEST_CASE("what an instance does not say has defaults, and what we do not know i
     CHECK(instance == expected);
 }
 
+TEST_CASE("a disabled instance has Curator's flag", "[recipes][service]") {
+    const ServiceInstance instance{.name = "web", .id = "w1", .enabled = false};
+    CHECK(to_json(instance).ends_with(R"(,"enabled":false})"));
+    CHECK(parse_service_instance(to_json(instance)) == instance);
+}
+
 TEST_CASE("other data are no instance", "[recipes][service]") {
     for (const auto* text : {"", "web", "[]", "7", "null", R"({"name":"web"})", R"({"name":1,"id":"x"})",
                              R"({"name":"web","id":"w1","port":"80"})"}) {
