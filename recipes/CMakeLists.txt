@@ -1,4 +1,4 @@
-# The lock, subtrees, and the parsers of the recipes' node names: all that the server and zabctl use.
+# The lock, subtrees, and the parsers of the recipes' node names: all that the server uses.
 set(lock_sources attempts.cpp contenders.cpp grant.cpp grant_monitor.cpp lock.cpp lock_algorithm.cpp lock_queue.cpp
     own_node.cpp paths.cpp queue_entries.cpp read_together.cpp sequence_reset.cpp waiting.cpp within.cpp
     subtree/batches.cpp subtree/child_list.cpp subtree/look_up.cpp subtree/old_children.cpp subtree/removal.cpp

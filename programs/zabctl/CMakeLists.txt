@@ -1,7 +1,7 @@
 zabd_import_library(edit::edit edit histedit.h)
 
 zabd_folder(zabd_zabctl LEVEL COLD
-    LINK zabd_ops CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto edit::edit)
+    LINK zabd_ops zabd_recipes CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto edit::edit)
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS "ZABD_VERSION=\"${PROJECT_VERSION}\""
     SKIP_PRECOMPILE_HEADERS ON)
 

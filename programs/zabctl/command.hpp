@@ -74,6 +74,8 @@ CommandEntry mv_command();
 CommandEntry deleteall_command();
 CommandEntry edit_command();
 CommandEntry multi_command();
+// Belongs to the family of locks.
+CommandEntry register_command();
 // Belongs to the family of bench.
 CommandEntry top_command();
 // Belongs to the family of quotas.

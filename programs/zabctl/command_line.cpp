@@ -53,9 +53,25 @@ void require_values(const CLI::App& parser) {
         for (const auto& value : option->results()) {
             if (value.empty() && type != kDataType && type != kPathType)
                 throw CLI::ValidationError(option->get_name(), "it is empty");
-            if (!option->get_positional() && value.starts_with('-') && parser.get_option_no_throw(value) != nullptr)
+            const bool is_syntax = value == "--"
+                                       ? type != kDataType
+                                       : value.starts_with('-') && parser.get_option_no_throw(value) != nullptr;
+            if (!option->get_positional() && is_syntax)
                 throw CLI::ValidationError(option->get_name(), "its value is missing before " + value);
         }
+    }
+}
+
+/// The parser of a command with a job (job/job_runner.hpp) takes an unknown option for a word of the program.
+void require_known_options(const CLI::App& app, const std::vector<std::string>& words) {
+    const auto mark = std::ranges::find(words, "--");
+    for (const auto* parser : app.get_subcommands()) {
+        if (parser->get_option_no_throw("--kill-after") == nullptr || mark == words.end()) continue;
+        const auto rest = parser->remaining();
+        for (const auto& word : rest)
+            if (word.starts_with("--") && std::ranges::count(rest, word) > std::count(mark, words.end(), word))
+                throw Failure(kUsage, fmt::format("`{}` has no option {}{}; nothing was run", parser->get_name(), word,
+                                                  hint_for(word, parser)));
     }
 }
 
@@ -154,11 +170,15 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     if (const auto at = command_index(words); at < words.size() && !find(words[at])) throw unknown_command(words, at);
     try {
         app_.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 expects them in reverse
+        require_known_options(app_, words);
         require_values(app_);
         if (!zkcli_call(typed))
             for (const auto* parser : app_.get_subcommands()) require_values(*parser);
     } catch (const CLI::CallForHelp&) {
         return {settings_, nullptr, app_.help()};  // of the command, if one is named
+    } catch (const CLI::ExtrasError& error) {
+        require_known_options(app_, words);
+        throw usage_failure(error);
     } catch (const CLI::ParseError& error) {
         throw usage_failure(error);
     }

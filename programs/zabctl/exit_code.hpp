@@ -39,7 +39,7 @@ inline constexpr std::array kExitCodes{
     ExitCodeMeaning{kNotEmpty, "the node has children"},
     ExitCodeMeaning{kNotAllowed, "the node's ACL or the server does not permit the operation"},
     ExitCodeMeaning{kLockLost, "lock, elect: the lock or the leadership was lost while the command ran"},
-    ExitCodeMeaning{kCannotRun, "lock, elect: the command could not be started"},
+    ExitCodeMeaning{kCannotRun, "lock, elect, register: the command could not be started"},
     ExitCodeMeaning{kInterrupted, "interrupted by Ctrl-C or SIGTERM"},
 };
 

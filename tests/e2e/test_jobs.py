@@ -163,7 +163,7 @@ def lose(way, holder, server, zk, mesh=None, link=None):
             os.kill(wrapper, signal.SIGTERM)
         case "asked twice":
             os.kill(wrapper, signal.SIGTERM)
-            os.kill(wrapper, signal.SIGHUP)
+            os.kill(wrapper, signal.SIGINT)
         case "killed":
             os.kill(wrapper, signal.SIGKILL)
         case "group killed":

@@ -39,7 +39,7 @@ COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals"
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "members", "reconfig", "lock", "elect", "top", "bench",
             "help", "version", "backup", "archive", "at", "undo", "limits", "find", "cp", "mv", "edit", "sessions",
-            "session", "locks", "step-down", "du"}
+            "session", "locks", "step-down", "du", "register"}
 SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "history", "redo", "quit",
                   "exit"}
 
@@ -605,7 +605,7 @@ def inherited(number, handling):
         signal.signal(number, before)
 
 
-@pytest.mark.parametrize("ending", [signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT])
+@pytest.mark.parametrize("ending", [signal.SIGTERM, signal.SIGINT])
 def test_sigterm_reaches_the_command_and_releases_the_lock(server, zk, base, ending):
     script = "trap 'echo told; exit 3' TERM; echo held; while :; do sleep 0.05; done"
     with inherited(ending, signal.SIG_DFL), started(server, "lock", base + "/lock", "--", "sh", "-c", script) as holder:

@@ -44,7 +44,8 @@ COMMANDS = {
     "step-down": ["--http {$HTTP}"], "members": ["add {server.2=127.0.0.1:1:2}", "remove {2}"],
     "reconfig": ["--add {server.2=127.0.0.1:1:2} --remove {3}", "--members {server.2=127.0.0.1:1:2}", "--file {data}"],
     "lock": [f"--wait {{5}} --acl {{world:anyone:cdrwa}} {{/a/c}} -- {JOB}", f"{{/a/c}} {{--}} {JOB}",
-             "{/a/c} -- {/usr/bin/true:doubled,cut}"],
+             "{/a/c} -- {/usr/bin/true:doubled,cut}", f"/a/c --max {{2}} --min-hold {{1ms}} -- {JOB}"],
+    "register": [f"{{/a/c}} --address {{host}} --port {{80}} --id {{one}} --check {{true}} -- {JOB}"],
     "elect": [f"--id {{ann:empty}} {{/a/c}} -- {JOB}"],
     "sessions": ["--http {$HTTP}"], "session": ["close {0x1} --http {$HTTP}"],
     "locks": ["{/a/b:missing} --http {$HTTP}"], "top": ["--http {$HTTP}"], "bench": ["{/a/b:missing} --seconds 0.1"],
@@ -118,7 +119,7 @@ def test_a_slip_in_a_setting_is_refused(accepted, setting):
 
 
 def test_what_is_left_of_a_name_a_user_or_a_chroot_is_refused(accepted, server):
-    assert accepted([*([command, "/", "--", *JOB.split()] for command in ("lock", "elect")),
+    assert accepted([*([command, "/", "--", *JOB.split()] for command in ("lock", "elect", "register")),
                      ["--auth", "digest::secret", "set", "/a/b", "x"], ["addauth", "digest", ":secret"],
                      ["--auth", "digest:ann", "set", "/a/b", "x"],
                      ["--server", server.address + "/", "set", "/a/b", "x"],

@@ -1,12 +1,17 @@
-// `lock` and `elect`: run a user's program while a lock or the leadership is held.
+// `lock` and `elect`: run a user's program while a lock, a lease of a semaphore or the leadership is held.
 #include "base/text.hpp"
 #include "programs/zabctl/command.hpp"
+#include "programs/zabctl/concurrently.hpp"
 #include "programs/zabctl/ensemble_status.hpp"
-#include "programs/zabctl/job/job.hpp"
+#include "programs/zabctl/job/job_runner.hpp"
 #include "programs/zabctl/job/job_signals.hpp"
 #include "recipes/lock.hpp"
+#include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
+#include "recipes/semaphore.hpp"
+#include "recipes/waiting.hpp"
 #include "recipes/within.hpp"
+#include "wire/contender_queue.hpp"
 
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -17,6 +22,7 @@
 #include <cstdlib>
 #include <exception>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -36,12 +42,17 @@ JobLease lease_of(const client::Client& client) {
 asio::awaitable<void> probe_session(const client::Client& client, const Grant& grant) {
     const auto before = client.session_deadline();
     const auto sent = std::chrono::steady_clock::now();
+    // Deadlines count whole milliseconds. If a request of this one was answered already, the ping's reply moves nothing.
+    const auto confirmed = [&] {
+        const auto deadline = client.session_deadline();
+        return deadline != before || deadline - client.session_timeout() >= std::chrono::floor<Millis>(sent);
+    };
     client.ping();
     asio::steady_timer pause(client.get_executor());
-    for (const auto wait : {client.session_timeout() / 10, client.session_timeout() / 4}) {
-        pause.expires_at(sent + wait);
+    for (const auto wait : {client.session_timeout() / 10, client.session_timeout() * 3 / 20}) {
+        pause.expires_after(wait);  // not from `sent`: after a stall of this process, the server still gets its time
         co_await pause.async_wait(asio::use_awaitable);
-        if (client.session_deadline() != before) co_return;
+        if (confirmed()) co_return;
     }
     if (grant.held()) client.drop_connection();
 }
@@ -60,76 +71,66 @@ asio::awaitable<void> renew_until_lost(Job& job, const client::Client& client, c
     }
 }
 
-/// Runs the job while the grant is held. Returns the command's exit code, or kLockLost.
-asio::awaitable<int> run_under(const client::Client& client, const Grant& grant, const JobOptions& options,
-                               const Output& output) {
-    using namespace asio::experimental::awaitable_operators;
+/// Runs the job while the grant is held.
+asio::awaitable<JobReport> run_under(const client::Client& client, const Grant& grant, const JobRunner& runner,
+                                     const Context& context) {
+    const auto& output = context.output;
     ::setenv("ZABD_LOCK_TOKEN", std::to_string(grant.token().value).c_str(), 1);
     ::setenv("ZABD_LOCK_PATH", grant.path().c_str(), 1);
     if (client.session_timeout() < JobLease::kSessionTimeoutMin)
         output.message(
             "zabctl: with a session timeout below 4 s, the command may outlive the lock; raise --session-timeout or "
             "the servers' maxSessionTimeout");
-    Job job(client.get_executor(), options);
-    const auto first = co_await (job.ended() || renew_until_lost(job, client, grant, output));
-    const bool revoked = first.index() == 1;
-    if (revoked) {
+    bool revoked = false;
+    const JobRunner::Attend attend = [&](Job& job) -> asio::awaitable<void> {
+        using namespace asio::experimental::awaitable_operators;
+        const auto first = co_await (job.ended() || renew_until_lost(job, client, grant, output));
+        revoked = first.index() == 1;
+        if (!revoked) co_return;
         job.revoke();
         output.message("zabctl: the lock is lost; sending SIGTERM to the command");
-        co_await job.ended();
-    }
-    const auto report = job.result();
+    };
+    const auto report = co_await runner.run(context, lease_of(client), attend);
     if (report.lost && !revoked)
         output.message(
             "zabctl: the lock is lost: no server confirmed it in time (--session-timeout); stopped the command");
-    if (report.stopped[0] != 0)
-        output.message(
-            fmt::format("zabctl: stopped processes that outlived the command: {}; let the command wait for them, or "
-                        "raise --kill-after",
-                        printable(report.stopped.data())));
-    co_return report.lost ? kLockLost : report.exit_code;
+    co_return report;
 }
 
-/// Waits at most for --timeout, and not beyond the end of the session.
-asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant, const Context& context) {
-    const auto left = std::chrono::ceil<Millis>(client.session_deadline() - std::chrono::steady_clock::now());
-    const auto limit = std::clamp(left, Millis(0), context.settings.timeout);
-    // A backlogged member would hold the release, and the next holder would wait for the session to expire.
-    asio::steady_timer patience(client.get_executor(), limit / 3);
-    patience.async_wait([handle = client::Handle(client)](const boost::system::error_code& cancelled) {
-        if (!cancelled) handle.drop_connection();
-    });
-    std::string cause = "no server confirmed the release";
-    try {
-        const bool released = co_await recipes::within(limit, grant.release());
-        if (released) co_return;
-    } catch (const boost::system::system_error& error) {
-        if (error.code() != client::Errc::kNoAuth) throw;
-        cause = "the ACL of the lock does not permit its release";
-    }
-    context.output.message("zabctl: " + cause + "; the lock ends with the session");
+asio::awaitable<void> until_lost(const Grant& grant) {
+    for (auto state = grant.state(); state != GrantState::kLost;) state = co_await grant.changed(state);
+}
+
+asio::awaitable<void> until_cancelled() {
+    asio::steady_timer never(co_await asio::this_coro::executor, asio::steady_timer::time_point::max());
+    co_await never.async_wait(asio::use_awaitable);
+}
+
+asio::awaitable<std::optional<client::Stat>> stat_if_readable(client::Handle client, std::string path) {
+    const auto [error, stat] = co_await client.exists(path, recipes::as_value);
+    if (error != client::Errc::kNoAuth) recipes::throw_if(error, path);
+    co_return stat;
 }
 
 template <recipes::Purpose kPurpose>
 class RunUnderLock : public Command {
+    JobRunner runner_;
     std::string path_;
-    std::string program_;
-    std::vector<std::string> arguments_;  // the first one is "--" if it was given
     std::string identifier_;
     std::string layout_ = "both";
     std::optional<std::string> acl_;
     bool container_parents_ = false;
     std::optional<double> wait_seconds_;
-    double kill_after_seconds_ = 10;
+    std::optional<std::size_t> leases_max_;
+    bool shared_ = false;
+    std::optional<double> min_hold_seconds_;
+
+    recipes::LockOptions options_;
     std::optional<Grant> grant_;
     std::exception_ptr failure_;  // of the attempt to get grant_
 
     void declare(CLI::App& app) override {
-        path_argument(app, path_);
-        app.add_option("command", program_,
-                       "Program to run, after --; without it, list the holder and the waiting clients")
-            ->type_name("-- PROGRAM ARGUMENTS...")
-            ->check(not_empty());
+        runner_.declare(app, path_, "the holders and the waiting clients");
         app.add_option("--id", identifier_, "Name of this client in the list of contenders (default: the host name)")
             ->type_name(kDataType);
         app.add_option("--layout", layout_, "Client libraries that the lock nodes are compatible with (default: both)")
@@ -141,55 +142,57 @@ class RunUnderLock : public Command {
                        "Timeout for acquiring the lock or the leadership: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
-        app.add_option(
-               "--kill-after", kill_after_seconds_,
-               "Grace period for processes that outlive the command, and between SIGTERM and SIGKILL (default: 10s)")
-            ->transform(time_in_seconds())
-            ->type_name(kTimeType);
-        // Collect the program's arguments unparsed: a vector option of CLI11 would split an argument like [a,b].
-        app.prefix_command()->fallthrough(false)->callback([this, &app] { arguments_ = app.remaining(); });
+        if (kPurpose != recipes::Purpose::kLock) return;
+        auto* max = app.add_option("--max", leases_max_,
+                                   "Let up to N commands run at once (a semaphore); all must give the same N")
+                        ->check(from_to(1, 1'000'000))
+                        ->type_name("N");
+        auto* min_hold =
+            app.add_option("--min-hold", min_hold_seconds_,
+                           "Keep the lock at least this long, also after the command; --wait is then 0 by default")
+                ->transform(time_in_seconds())
+                ->check(above_zero())
+                ->type_name(kTimeType);
+        app.add_flag("--shared", shared_, "Share the lock with other commands that have --shared (a read lock)")
+            ->excludes(max)
+            ->excludes(min_hold);
     }
 
-    /// If the path is missing, the parser takes the program for it, and the program's first argument for the program.
-    void check_words(const std::vector<std::string>& words) const override {
-        const auto mark = std::ranges::find(words, "--");
-        const std::vector<std::string> after(mark == words.end() ? mark : mark + 1, words.end());
-        if (command_words() != after)
-            throw Failure(kUsage, "expected one path, then --, and then the program; nothing was run");
-        if (mark != words.end() && (after.empty() || after.front().empty() || after.front() == "--"))
-            throw Failure(kUsage, "the program after -- is missing");
-    }
+    void check_words(const std::vector<std::string>& words) const override { runner_.check_words(words); }
 
     asio::awaitable<void> run(Context& context) override {
-        const recipes::LockOptions of_lock{.identifier = identifier_,
-                                           .flavor = flavor(),
-                                           .acl = acl_ ? parse_acl(*acl_, context.output) : client::AclList(),
-                                           .container_parents = container_parents_};
-        const auto words = command_words();
+        options_ = {.identifier = identifier_,
+                    .flavor = flavor(),
+                    .acl = acl_ ? parse_acl(*acl_, context.output) : client::AclList(),
+                    .container_parents = container_parents_};
         require_valid_path(path_);
-        if (path_ == "/" && !words.empty())  // what is left of /$NAME
-            throw Failure(kUsage, "/ is no path for a lock: name a node below it; nothing was run");
-        std::optional<JobSignals> signals;
-        if (!words.empty()) signals.emplace();
-        auto* client = co_await context.client();
-        recipes::Lock recipe(*client, path_, of_lock, kPurpose);
-        if (words.empty()) {
-            co_await list(*client, recipe, context.output);
-            co_return;
+        if (!runner_.has_program()) {
+            const client::Handle client = *co_await context.client();
+            co_return co_await at(path_, list(client, context.output));
         }
+        if (path_ == "/")  // what is left of /$NAME
+            throw Failure(kUsage, "/ is no path for a lock: name a node below it; nothing was run");
+        // Otherwise every machine would wait for its turn, and run the job again.
+        if (min_hold_seconds_ && !wait_seconds_) wait_seconds_ = 0;
+        const JobSignals signals;
+        auto* client = co_await context.client();
         using namespace asio::experimental::awaitable_operators;
         const auto first =
-            co_await (contend(recipe) || report_holder(recipe, *client, context.output) || end_if_delayed(context));
+            co_await (contend(*client) || report_wait(*client, context.output) || end_if_delayed(context));
         if (first.index() != 0)
             throw Failure(kTimeout,
                           fmt::format("{} is not granted yet after a restore or recovery; --wait expired", path_));
         if (failure_) std::rethrow_exception(failure_);
         auto grant = *std::move(grant_);
-        const JobOptions options{.words = words,
-                                 .lease = lease_of(*client),
-                                 .grace = Millis(static_cast<std::int64_t>(kill_after_seconds_ * 1000))};
-        context.exit_code = co_await run_under(*client, grant, options, context.output);
-        co_await release_in_time(*client, grant, context);
+        const auto hold_until = recipes::deadline_in(millis_of(min_hold_seconds_.value_or(0)));
+        co_await at(path_, refuse_other_kind(*client));
+        const auto report = co_await run_under(*client, grant, runner_, context);
+        context.exit_code = report.lost ? kLockLost : report.exit_code;
+        if (!recipes::has_passed(hold_until) && !report.lost && !JobSignals::interrupted()) {
+            const bool lost = co_await recipes::within(recipes::time_left(hold_until), until_lost(grant));
+            if (lost) context.output.message("zabctl: the lock is lost before --min-hold has passed");
+        }
+        co_await release_in_time(*client, grant.release(), "lock", context);
     }
 
     [[nodiscard]] recipes::Flavor flavor() const {
@@ -197,47 +200,108 @@ class RunUnderLock : public Command {
         return layout_ == "both" ? kBoth : layout_ == "curator" ? kCurator : kKazoo;
     }
 
-    [[nodiscard]] std::vector<std::string> command_words() const {
-        std::vector<std::string> words;
-        if (!program_.empty()) words.push_back(program_);  // after "--", new versions of CLI11 leave it in arguments_
-        const bool marked = !arguments_.empty() && arguments_.front() == "--";
-        words.insert(words.end(), arguments_.begin() + (marked ? 1 : 0), arguments_.end());
-        return words;
+    [[nodiscard]] recipes::Lock lock(const client::Handle& client) const {
+        return {client, path_, options_, shared_ ? recipes::Purpose::kRead : kPurpose};
+    }
+    [[nodiscard]] recipes::Semaphore semaphore(const client::Handle& client) const {
+        return {client, path_, leases_max_.value_or(1), options_};
+    }
+    /// See recipes/semaphore.hpp.
+    [[nodiscard]] std::string leases_path() const {
+        return flavor() == recipes::Flavor::kKazoo ? path_ : recipes::child_of(path_, "leases");
     }
 
     /// Does not throw, because || would then wait for the other operation.
-    asio::awaitable<void> contend(recipes::Lock& recipe) {
+    asio::awaitable<void> contend(client::Handle client) {
         try {
-            grant_.emplace(co_await acquire(recipe));
+            auto acquiring = leases_max_ ? acquire(semaphore(client)) : acquire(lock(client));
+            grant_.emplace(co_await std::move(acquiring));
         } catch (const boost::system::system_error& error) {
-            // Only the recipe's text tells which node or step was refused.
-            const bool refused = error.code() == client::Errc::kNoAuth || error.code() == client::Errc::kBadArguments;
-            const auto failure = failure_of(error.code(), path_);
-            failure_ = std::make_exception_ptr(refused ? Failure(failure.code(), printable(error.what())) : failure);
+            failure_ = std::make_exception_ptr(explained(error));
         } catch (...) {
             failure_ = std::current_exception();
         }
     }
 
-    /// Says once who holds the lock, and then waits to be cancelled. Following the holders would make every waiting
-    /// client read the whole queue at every release.
-    asio::awaitable<void> report_holder(recipes::Lock& recipe, client::Client& client, const Output& output) {
+    [[nodiscard]] Failure explained(const boost::system::system_error& error) const {
+        if (error.code() == recipes::LockErrc::kLimitDiffers)
+            return {kUsage, fmt::format("other clients use {} with another --max; give all the same N; nothing was run",
+                                        path_)};
+        // Only the recipe's text tells which node or step was refused.
+        const bool refused = error.code() == client::Errc::kNoAuth || error.code() == client::Errc::kBadArguments;
+        const auto failure = failure_of(error.code(), path_);
+        return refused ? Failure(failure.code(), printable(error.what())) : failure;
+    }
+
+    template <class Recipe>
+    asio::awaitable<Grant> acquire(Recipe recipe) const {
+        if (!wait_seconds_) co_return co_await recipe.acquire();
+        auto grant = co_await recipe.acquire_within(millis_of(*wait_seconds_));
+        if (!grant)
+            throw Failure(kTimeout,
+                          fmt::format("{} is held by another client, or no server grants it yet; {}", path_,
+                                      min_hold_seconds_ ? "the command is skipped (--min-hold)" : "--wait expired"));
+        co_return *std::move(grant);
+    }
+
+    /// A lock and a semaphore on one path do not exclude each other. Each looks for the other while it holds its own
+    /// node, so that two cannot both miss it.
+    asio::awaitable<void> refuse_other_kind(client::Handle client) const {
+        bool mixed = false;
+        if (leases_max_) {
+            const auto place = co_await recipes::read_place(client, path_, "");
+            mixed = !place.holder.empty();
+        } else {
+            mixed = co_await has_leases(client);
+        }
+        if (mixed)
+            throw Failure(kUsage, fmt::format("other clients use {} {} --max, and would not exclude this one; give all "
+                                              "the same options, or use another path; nothing was run",
+                                              path_, leases_max_ ? "without" : "with"));
+    }
+
+    /// On the path of a lock, this costs one small read. kazoo's semaphore keeps its limit in the path's data.
+    asio::awaitable<bool> has_leases(client::Handle client) const {
+        const auto stat = co_await stat_if_readable(client, leases_path());
+        if (!stat || stat->num_children == 0 || (leases_path() == path_ && stat->data_length == 0)) co_return false;
+        auto recipe = semaphore(client);
+        const auto leases = co_await recipe.holders();
+        co_return std::ranges::any_of(leases, [](const recipes::Participant& lease) {
+            return !wire::parse_contender(lease.name) && !wire::is_twin(lease.name);
+        });
+    }
+
+    /// Says once why the command does not start, and then waits to be cancelled. Following the holders would make every
+    /// waiting client read the queue at every release.
+    asio::awaitable<void> report_wait(client::Handle client, const Output& output) const {
         asio::steady_timer pause(client.get_executor());
-        for (client::Millis time(50);; time *= 2) {
+        std::string cause;
+        for (client::Millis time(50); cause.empty(); time *= 2) {
             pause.expires_after(time);
             co_await pause.async_wait(asio::use_awaitable);
-            const auto queue = co_await recipe.contenders();
-            if (queue.empty()) continue;
-            const auto node = recipes::child_of(path_, queue.front().name);
-            const auto stat = co_await client.exists(node);
-            if (!stat || SessionId{stat->ephemeral_owner} == client.session_id()) continue;
-            output.message(fmt::format("zabctl: waiting for {}, held by '{}' (session {}) since {}", path_,
-                                       printable(queue.front().identifier), hex(SessionId{stat->ephemeral_owner}),
-                                       clock_text(stat->ctime)));
-            break;
+            cause = co_await cause_of_wait(client, time);
         }
-        pause.expires_at(asio::steady_timer::time_point::max());
-        co_await pause.async_wait(asio::use_awaitable);
+        output.message(fmt::format("zabctl: waiting for {}, {}", path_, cause));
+        co_await until_cancelled();
+    }
+
+    /// Empty: perhaps only the server is slow.
+    asio::awaitable<std::string> cause_of_wait(client::Handle client, client::Millis waited) const {
+        constexpr client::Millis kSlowReplyMax{1'000};
+        if (leases_max_) {
+            const auto leases = co_await stat_if_readable(client, leases_path());
+            const bool full = leases && std::cmp_greater(leases->num_children, *leases_max_);
+            co_return full ? fmt::format("all {} of its leases are held", *leases_max_) : "";
+        }
+        const auto place = co_await recipes::read_place(client, path_, "");
+        const auto first = wire::parse_contender(place.holder);
+        // A reader waits for another only if a writer is between them.
+        if (!first || (shared_ && first->share == wire::Share::kShared && waited < kSlowReplyMax)) co_return "";
+        const auto [error, holder] = co_await client.get(recipes::child_of(path_, place.holder), recipes::as_value);
+        const SessionId session{holder.stat.ephemeral_owner};
+        if (error || session == client.session_id()) co_return "";
+        co_return fmt::format("held by '{}' (session {}) since {}", printable(holder.data), hex(session),
+                              clock_text(holder.stat.ctime));
     }
 
     /// With --wait 0, a slow server may take all of --timeout, but one that holds locks after a restore need not be
@@ -250,32 +314,64 @@ class RunUnderLock : public Command {
             const bool delayed = co_await any_named_reports(context, &wire::HealthRecord::locks_delayed);
             if (delayed) co_return;
         }
-        pause.expires_at(asio::steady_timer::time_point::max());
-        co_await pause.async_wait(asio::use_awaitable);
+        co_await until_cancelled();
     }
 
-    asio::awaitable<Grant> acquire(recipes::Lock& recipe) {
-        if (!wait_seconds_) co_return co_await recipe.acquire();
-        const auto limit = client::Millis(static_cast<std::int64_t>(*wait_seconds_ * 1000));
-        auto grant = co_await recipe.acquire_within(limit);
-        if (!grant)
-            throw Failure(
-                kTimeout,
-                fmt::format("{} is held by another client, or no server grants it yet; --wait expired", path_));
-        co_return *std::move(grant);
+    struct Listed {
+        recipes::Participant who;
+        std::optional<Zxid> token{};  // of a holder
+        bool holds = false;
+    };
+
+    asio::awaitable<std::vector<Listed>> list_lock(client::Handle client) const {
+        auto recipe = lock(client);
+        std::vector<Listed> listed;
+        wire::ContenderQueue queue;
+        for (auto& who : co_await recipe.contenders()) {
+            queue.add(who.name);
+            const bool holds = listed.empty() || (queue.numbers_tell_order() &&
+                                                  queue.place_of(who.name).state == wire::Place::State::kGranted);
+            listed.push_back({.who = std::move(who), .holds = holds});
+        }
+        co_await add_tokens(client, path_, listed);
+        co_return listed;
     }
 
-    asio::awaitable<void> list(client::Handle client, recipes::Lock& recipe, const Output& output) {
+    /// The oldest leases hold.
+    asio::awaitable<std::vector<Listed>> list_semaphore(client::Handle client) const {
+        auto recipe = semaphore(client);
+        std::vector<Listed> listed;
+        for (auto& who : co_await recipe.holders()) listed.push_back({.who = std::move(who), .holds = true});
+        co_await add_tokens(client, leases_path(), listed);
+        std::erase_if(listed, [](const Listed& lease) { return !lease.token; });
+        std::ranges::sort(listed, {}, &Listed::token);
+        for (auto i = leases_max_.value_or(0); i < listed.size(); ++i) listed[i] = {.who = listed[i].who};
+        co_return listed;
+    }
+
+    static asio::awaitable<void> add_tokens(client::Handle client, std::string parent, std::vector<Listed>& listed) {
+        std::vector<asio::awaitable<std::optional<client::Stat>>> reads;
+        for (const auto& each : listed | std::views::take_while(&Listed::holds))
+            reads.push_back(stat_if_readable(client, recipes::child_of(parent, each.who.name)));
+        const auto stats = co_await all(std::move(reads));
+        for (std::size_t i = 0; i < stats.size(); ++i)
+            if (const auto& stat = stats[i]) listed[i].token = stat->czxid;
+    }
+
+    asio::awaitable<void> list(client::Handle client, const Output& output) const {
+        auto listing = leases_max_ ? list_semaphore(client) : list_lock(client);
+        const auto listed = co_await std::move(listing);
+        if (listed.empty() && !leases_max_) {
+            const bool is_semaphore = co_await has_leases(client);
+            if (is_semaphore) throw Failure(kUsage, path_ + " is a semaphore; `lock --max N` lists its holders");
+        }
         auto values = Json::array();
         std::vector<std::vector<std::string>> rows{{"", "WHO", "NODE"}};
-        for (const auto& [name, identifier] : co_await at(path_, recipe.contenders())) {
-            const bool holds = values.empty();
-            values.push_back({{"id", identifier}, {"node", name}, {"holds", holds}, {"fencing_token", nullptr}});
-            if (holds) {
-                const auto stat = co_await at(path_, client.exists(recipes::child_of(path_, name)));
-                if (stat) values.back()["fencing_token"] = std::to_string(stat->czxid.value);
-            }
-            rows.push_back({holds ? "holds" : "waits", identifier, name});
+        for (const auto& [who, token, holds] : listed) {
+            values.push_back(
+                {{"id", who.identifier}, {"node", who.name}, {"holds", holds}, {"fencing_token", nullptr}});
+            if (token) values.back()["fencing_token"] = std::to_string(token->value);
+            rows.push_back({holds ? "holds" : "waits", who.identifier, who.name});
         }
         output.show(values, rows.size() == 1 ? "nobody" : table_text(rows));
     }
@@ -289,6 +385,7 @@ CommandFamily lock_commands() {
                 entry<RunUnderLock<recipes::Purpose::kLock>>("lock", "Runs a command while holding a lock"),
                 entry<RunUnderLock<recipes::Purpose::kLatch>>(
                     "elect", "Joins a leader election, and runs a command while this client is the leader"),
+                register_command(),
             }};
 }
 

@@ -5,6 +5,7 @@
 #include "programs/zabctl/job/job_signals.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -28,17 +29,21 @@ Failure cannot_run(const std::string& program, int error) {
 }  // namespace
 
 Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
-    : program_(options.words.front()), socket_(executor) {
+    : program_(options.words.front()), socket_(executor), running_(executor) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) < 0) throw cannot_run(program_, errno);
     const Descriptor supervisor_end(ends[1]);
     socket_.assign(ends[0]);
+    std::array<int, 2> running{};
+    if (::pipe2(running.data(), O_CLOEXEC) < 0) throw cannot_run(program_, errno);
+    const Descriptor running_end(running[1]);
+    running_.assign(running[0]);
     sigset_t all;
     sigset_t before;
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_SETMASK, &all, &before);
     supervisor_ = ::fork();
-    if (supervisor_ == 0) supervise(supervisor_end.get(), options, terminal_);
+    if (supervisor_ == 0) supervise(supervisor_end.get(), running_end.get(), options, terminal_);
     const int error = errno;
     if (supervisor_ > 0) JobSignals::forward_to(supervisor_, ends[0]);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
@@ -58,6 +63,8 @@ Job::~Job() {
     }
     terminal_.restore(!report_ || report_->lost || report_->exit_code > 128);
 }
+
+asio::awaitable<void> Job::ending() { co_await running_.async_wait(running_.wait_read, asio::use_awaitable); }
 
 asio::awaitable<void> Job::ended() { co_await socket_.async_wait(socket_.wait_read, asio::use_awaitable); }
 

@@ -27,6 +27,8 @@ public:
     void renew(JobLease lease) { send({.kind = JobMessage::Kind::kRenew, .lease = lease}); }
     void revoke() { send({.kind = JobMessage::Kind::kRevoke}); }
 
+    /// Returns once the command has ended, or the job is about to be stopped. Its processes may go on for long.
+    boost::asio::awaitable<void> ending();
     /// May be called again after it was cancelled.
     boost::asio::awaitable<void> ended();
     /// Call it once, after ended(). Throws Failure if the command did not start, or the supervisor was killed.
@@ -39,6 +41,7 @@ private:
     JobTerminal terminal_;
     Descendants processes_;
     boost::asio::posix::stream_descriptor socket_;
+    boost::asio::posix::stream_descriptor running_;
     pid_t supervisor_ = 0;
     std::optional<JobReport> report_;  // the supervisor has seen the last process end
 };

@@ -29,7 +29,7 @@ public:
     }
 
 private:
-    std::array<struct sigaction, SIGSYS + 1> actions_{};  // zabctl changes no real-time signal
+    std::array<struct sigaction, NSIG> actions_{};
     sigset_t mask_{};
 };
 
@@ -38,20 +38,31 @@ SignalState signals_before_job;
 std::atomic<pid_t> supervisor_id = 0;
 std::atomic<int> supervisor_socket = -1;
 std::atomic<bool> ctrl_c_typed = false;
+std::atomic<bool> stop_signalled = false;
+std::atomic<bool> on_terminal = false;
 
 void end_by(int signal) {
     std::signal(signal, SIG_DFL);
     std::raise(signal);
 }
 
+bool stops_job(int signal) { return signal == SIGINT || signal == SIGTERM; }
+
+bool ends_standby(int signal) {
+    if (signals_before_job.handler(signal) == SIG_IGN) return false;
+    return stops_job(signal) || signal == SIGQUIT || signal == SIGALRM || (signal == SIGHUP && on_terminal);
+}
+
 void handle_job_signal(int signal, siginfo_t* info, void*) {
     const int error = errno;
-    const bool typed = info->si_code == SI_KERNEL && signal != SIGHUP;
+    // The terminal signals its whole foreground group, but a hang-up reaches only the session's leader.
+    const bool typed = info->si_code == SI_KERNEL && (signal == SIGINT || signal == SIGQUIT || signal == SIGWINCH);
     if (typed && signal == SIGINT) ctrl_c_typed = true;
+    if (stops_job(signal)) stop_signalled = true;
     if (const int socket = supervisor_socket; socket >= 0) {
-        JobMessage{.kind = typed ? JobMessage::Kind::kTerminalSignal : JobMessage::Kind::kStop, .signal = signal}.send(
-            socket);
-    } else {
+        using enum JobMessage::Kind;
+        JobMessage{.kind = typed ? kTerminalSignal : stops_job(signal) ? kStop : kPass, .signal = signal}.send(socket);
+    } else if (ends_standby(signal)) {
         if (::getpid() == 1) signal = SIGTERM;
         const auto handler = signals_before_job.handler(signal);
         handler == SIG_DFL ? end_by(signal) : handler(signal);
@@ -80,11 +91,18 @@ void handle_child(int) {
 
 JobSignals::JobSignals() {
     signals_before_job = SignalState();
+    stop_signalled = false;
+    on_terminal = JobTerminal().descriptor() >= 0;
     struct sigaction action{};
     action.sa_sigaction = handle_job_signal;
     action.sa_flags = SA_SIGINFO;
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT})
+    for (const int signal : {SIGINT, SIGTERM})
         if (signals_before_job.handler(signal) != SIG_IGN) ::sigaction(signal, &action, nullptr);
+    // Also under nohup: the command inherits that the signal is ignored, and may still install a handler.
+    action.sa_flags |= SA_RESTART;
+    for (const int signal : {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGWINCH})
+        ::sigaction(signal, &action, nullptr);
+    for (int signal = SIGRTMIN; signal <= SIGRTMAX; ++signal) ::sigaction(signal, &action, nullptr);
     std::signal(SIGPIPE, SIG_IGN);
     std::signal(SIGCONT, forward_continue);
     std::signal(SIGCHLD, handle_child);
@@ -100,6 +118,8 @@ void JobSignals::forward_to(pid_t supervisor, int socket) {
     supervisor_id = supervisor;
     supervisor_socket = socket;
 }
+
+bool JobSignals::interrupted() { return stop_signalled; }
 
 void JobSignals::repeat_ctrl_c() {
     if (ctrl_c_typed) end_by(SIGINT);

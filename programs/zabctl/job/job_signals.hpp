@@ -1,8 +1,11 @@
-// zabctl's signals during `lock` and `elect`. Asio's handler cannot serve here, because it does not tell Ctrl-C, which
-// the job gets too, from a SIGINT that was sent to zabctl alone.
+// zabctl's signals during `lock`, `elect` and `register`. Asio's handler cannot serve here, because it does not tell
+// Ctrl-C, which the job gets too, from a SIGINT that was sent to zabctl alone.
 //
-// - While there is a job, SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the supervisor, unless they are ignored.
-// - Without a job, these signals act as before. PID 1 cannot die of them, so there all act as SIGTERM does.
+// - While there is a job, SIGINT and SIGTERM ask the supervisor to stop it, unless they are ignored.
+// - SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGWINCH and real-time signals are passed to the command as they are.
+// - Without a job, a standby must survive what is meant for a running service, such as the signal of a log rotation.
+//   Only SIGINT, SIGTERM, SIGQUIT, SIGALRM, and on a terminal SIGHUP, act as before. PID 1 cannot die of them, so there
+//   all act as SIGTERM does.
 // - SIGCONT is forwarded too, for `bg` (terminal.hpp).
 // - SIGPIPE is ignored: a warning that nobody reads must not end the job.
 // - SIGCHLD continues the supervisor, which cannot block SIGSTOP. It also reaps all other children, such as the
@@ -23,6 +26,8 @@ public:
 
     /// `socket` leads to the supervisor. 0 and -1: there is no job.
     static void forward_to(pid_t supervisor, int socket);
+    /// Whether SIGINT or SIGTERM has arrived.
+    [[nodiscard]] static bool interrupted();
     /// If Ctrl-C was typed, ends this process by SIGINT. Only then does a calling bash script end too.
     static void repeat_ctrl_c();
 };

@@ -30,6 +30,8 @@ struct JobLease {
     [[nodiscard]] static JobLease confirmed(Instant asked, Millis session_timeout) {
         return {asked + session_timeout * 6 / 10, asked + session_timeout * 7 / 10};
     }
+    /// Never runs out. If it is revoked, the job has all of its grace.
+    [[nodiscard]] static JobLease unlimited() { return {Instant(Millis::max() / 2), Instant::max()}; }
 };
 
 /// The processes that got SIGTERM from somebody else. The shared group is that of zabctl.
@@ -92,6 +94,8 @@ public:
         if (terminate_at_ > witness_counts_until_) return Reached::kNone;
         return supervisor_signalled_ ? Reached::kAll : Reached::kSharedGroup;
     }
+    /// The command has ended, or SIGTERM is on its way.
+    [[nodiscard]] bool ending() const { return command_ended_ || terminate_at_ != Instant::max(); }
     /// The lease was revoked, or has run out.
     [[nodiscard]] bool lost() const { return lost_; }
 

@@ -13,17 +13,20 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <optional>
 #include <set>
 #include <system_error>
+#include <utility>
 
 namespace zabd::zabctl {
 namespace {
 
 /// Polling interval, because no event reports that a process has a new parent, group or session.
 constexpr Millis kSearchPause{100};
+constexpr Millis kPollMax{3'600'000};  // poll(2) takes an int
 
 Instant monotonic_now() { return instant_of(std::chrono::steady_clock::now()); }
 
@@ -94,8 +97,8 @@ void kill_on_exit(pid_t target) {
 /// Its descriptors are closed by the end of the process.
 class Supervisor {
 public:
-    Supervisor(int socket, const JobOptions& options, const JobTerminal& terminal)
-        : socket_(socket), terminal_(terminal), schedule_(options.lease, options.grace) {}
+    Supervisor(int socket, int running, const JobOptions& options, const JobTerminal& terminal)
+        : socket_(socket), running_(running), terminal_(terminal), schedule_(options.lease, options.grace) {}
     Supervisor(const Supervisor&) = delete;
     Supervisor& operator=(const Supervisor&) = delete;
     ~Supervisor() {
@@ -108,6 +111,7 @@ public:
         while (!report_ || !processes_.empty()) {
             if (!report_) terminal_.lend_to(command_);
             if (report_ && report_->exit_code == 0 && processes_.draining()) schedule_.linger(monotonic_now());
+            if (running_ >= 0 && schedule_.ending()) ::close(std::exchange(running_, -1));
             send_due_signal();
             wait();
             read_messages();
@@ -134,7 +138,7 @@ private:
         processes_.set_command(command_, group);
         // A parent in the job's session makes Ctrl-Z stop the job, even if there is no shell to continue it.
         or_throw(terminal_.may_lend() ? ::setpgid(0, 0) : ::setsid());
-        close_all_except({socket_, gate_, terminal_.may_lend() ? terminal_.descriptor() : -1});
+        close_all_except({socket_, running_, gate_, terminal_.may_lend() ? terminal_.descriptor() : -1});
         kill_on_exit(command_);
         kill_on_exit(-command_);
         if (group != 0) kill_on_exit(-group);
@@ -159,8 +163,9 @@ private:
     }
 
     void wait() const {
-        auto time =
-            last_signal_ == SIGKILL ? kSearchPause : std::max(schedule_.next_signal_at() - monotonic_now(), Millis(0));
+        auto time = last_signal_ == SIGKILL
+                        ? kSearchPause
+                        : std::clamp(schedule_.next_signal_at() - monotonic_now(), Millis(0), kPollMax);
         if (report_ || last_signal_ != 0 || terminal_.may_lend()) time = std::min(time, kSearchPause);
         std::array<pollfd, 2> inputs{{{socket_, POLLIN, 0}, {signals_, POLLIN, 0}}};
         ::poll(inputs.data(), inputs.size(), static_cast<int>(time.count()));
@@ -188,8 +193,17 @@ private:
             case JobMessage::Kind::kTerminalSignal:
                 // The command has got it too, unless it has made a group of its own, as timeout(1) does.
                 if (!report_) ::kill(-command_, message.signal);
-                if (report_ && message.signal != SIGCONT) schedule_.request_stop(monotonic_now(), message.signal);
+                return stop_leftovers(message.signal);
+            case JobMessage::Kind::kPass:
+                if (!report_) ::kill(command_, message.signal);
+                return stop_leftovers(message.signal);
         }
+    }
+
+    /// After the command's end, nobody is left to decide what a signal means.
+    void stop_leftovers(int signal) {
+        const bool asks_to_stop = signal == SIGINT || signal == SIGQUIT || signal == SIGHUP;
+        if (report_ && asks_to_stop && !inherited_ignoring(signal)) schedule_.request_stop(monotonic_now(), signal);
     }
 
     void read_signals() {
@@ -217,7 +231,8 @@ private:
         schedule_.linger(monotonic_now());
     }
 
-    int socket_;  // -1: zabctl has ended
+    int socket_;   // -1: zabctl has ended
+    int running_;  // -1: closed
     int gate_ = -1;
     int signals_ = -1;
     const JobTerminal& terminal_;
@@ -233,12 +248,12 @@ private:
 
 void JobMessage::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
-void supervise(int socket, JobOptions options, const JobTerminal& terminal) noexcept {
+void supervise(int socket, int running, JobOptions options, const JobTerminal& terminal) noexcept {
     ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` does not kill the supervisor
     ::prctl(PR_SET_PDEATHSIG, SIGCONT);     // in case it is stopped then
     JobReport report;
     try {
-        report = Supervisor(socket, options, terminal).run(options.words);
+        report = Supervisor(socket, running, options, terminal).run(options.words);
     } catch (const std::system_error& error) {
         report.start_error = error.code().value();
     } catch (...) {

@@ -7,7 +7,8 @@
 //   must share with the rest of its pipeline and with the calling script.
 // - The witness is an idle `cat` in zabctl's group. If SIGTERM ends it, the sender has signalled that group or more.
 //   It is another program so that `pkill -f zabctl` and `pidof zabctl` miss it.
-// - The supervisor sends one JobReport and exits when no process of the job is left (descendants.hpp).
+// - The supervisor closes the pipe `running` when the command has ended, or the job is about to get SIGTERM.
+// - It sends one JobReport and exits when no process of the job is left (descendants.hpp).
 #pragma once
 
 #include "programs/zabctl/job/stop_schedule.hpp"
@@ -28,9 +29,9 @@ struct JobOptions {
 
 /// From zabctl to the supervisor.
 struct JobMessage {
-    enum class Kind : std::uint8_t { kRenew, kRevoke, kStop, kTerminalSignal };
+    enum class Kind : std::uint8_t { kRenew, kRevoke, kStop, kTerminalSignal, kPass };
     Kind kind{};
-    int signal = 0;    // of kStop and kTerminalSignal
+    int signal = 0;    // of kStop, kTerminalSignal and kPass
     JobLease lease{};  // of kRenew
 
     /// Never blocks, and may be called in a signal handler.
@@ -45,6 +46,6 @@ struct JobReport {
 };
 
 /// Call it in a forked child that has all signals blocked.
-[[noreturn]] void supervise(int socket, JobOptions options, const JobTerminal& terminal) noexcept;
+[[noreturn]] void supervise(int socket, int running, JobOptions options, const JobTerminal& terminal) noexcept;
 
 }  // namespace zabd::zabctl
