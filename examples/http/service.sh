@@ -9,5 +9,6 @@ source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
 
 [[ $# -ge 3 && $1 == /* ]] || usage '/PATH ADDRESS'
 open_session
-request 10 PUT "raw$(url_encoded "$1")/$(field id)?ephemeral=true&parents=true" "$2" || fail "not registered"
+granted=$(url_encoded "${1#/}")/$(field id)     # each renewal checks that the node is still there
+request 10 PUT "raw/$granted?ephemeral=true&parents=true" "$2" || fail "not registered"
 while_session_lives "${@:3}"
