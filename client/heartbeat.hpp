@@ -1,8 +1,10 @@
 // Session timing: when to ping, when to disconnect from an unresponsive server, and the earliest possible expiry.
 //
 // Effects   none. The time is an argument.
-// Rules     The client pings after a third of the session's timeout without sending, with one ping at a time. It
-//           disconnects after two thirds without receiving, so that one third remains to find another server.
+// Rules     The client pings a third of the session's timeout after the latest request that was answered, with one ping
+//           at a time. So it also pings while the server holds its requests. It disconnects after two thirds without
+//           receiving, so that one third remains to find another server. If the client itself has stalled and pinged
+//           late, the server still gets a tenth for its reply.
 // Time      A reply proves only that the server received the request, at some time after it was made. So the deadline
 //           counts from when the request was made, not from the reply.
 // Threads   timeout() and session_deadline() are thread-safe.
@@ -50,16 +52,19 @@ public:
         pinged_.reset();
     }
     /// When server_is_silent() becomes true, unless bytes are received before.
-    [[nodiscard]] Instant silent_at() const { return last_received_ + timeout() * 2 / 3; }
+    [[nodiscard]] Instant silent_at() const {
+        const auto usual = last_received_ + timeout() * 2 / 3;
+        return pinged_ ? std::max(usual, *pinged_ + timeout() / 10) : usual;
+    }
     [[nodiscard]] bool server_is_silent(Instant now) const { return now >= silent_at(); }
-    /// When ping_due() or server_is_silent() becomes true, unless bytes are sent or received before.
+    /// When ping_due() or server_is_silent() becomes true, unless bytes are received before.
     [[nodiscard]] Instant next_wakeup() const { return pinged_ ? silent_at() : std::min(silent_at(), ping_at()); }
 
     [[nodiscard]] Millis timeout() const { return timeout_; }
     [[nodiscard]] Instant session_deadline() const { return last_acknowledged_.load() + timeout(); }
 
 private:
-    [[nodiscard]] Instant ping_at() const { return last_sent_ + timeout() / 3; }
+    [[nodiscard]] Instant ping_at() const { return last_acknowledged_.load() + timeout() / 3; }
 
     std::atomic<Millis> timeout_;
     Instant last_received_{};                   // when the last bytes were received

@@ -27,7 +27,7 @@ std::string KnownSession::connect_request(const Options& options) const {
 
 void KnownSession::granted(const wire::ConnectReply& reply, State state) {
     ZABD_ASSERT(reply.session != SessionId::kNone);
-    session_.set({.id = reply.session, .password = reply.password});
+    set({.id = reply.session, .password = reply.password});
     timeout_granted_ = Millis(reply.timeout_ms);
     read_only_ = reply.read_only.value_or(false);
     if (!read_only_) {

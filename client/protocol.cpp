@@ -5,6 +5,7 @@
 #include "client/request_maker.hpp"
 #include "wire/connect.hpp"
 #include "wire/jute.hpp"
+#include "wire/place_request.hpp"
 #include "wire/requests.hpp"
 
 #include <algorithm>
@@ -294,7 +295,8 @@ void Protocol::finish(const RequestQueue::Answered& request, std::string_view bo
         ZABD_ASSERT(removed);  // we have encoded it
         router_.forget(removed->path, removed->type);
     }
-    if (request.arming) remove_watches(router_.arm(*request.arming, request.error), now);
+    if (request.arming && (request.arming->kind != WatchKind::kLock || wire::reply_waits(body)))
+        remove_watches(router_.arm(*request.arming, request.error), now);
     if (request.call) request.call->finish(request.error, body);
 }
 
@@ -305,9 +307,19 @@ void Protocol::handle_event(std::string_view body, Zxid zxid) {
         fault_ = "invalid watch event";
         return;
     }
+    if (wire::is_lock_event(event->type)) return handle_lock_event(*event, zxid);
     if (!type || replay_.is_duplicate(zxid) || closing_) return;
     events_.add();
     router_.send_event(*type, event->path, zxid);
+}
+
+/// It counts like a reply: a new holder must not move on to a server that has not seen its predecessor's writes. No event
+/// is skipped by that, because this one is the last of its transaction. It is never replayed.
+void Protocol::handle_lock_event(const wire::WatcherEvent& event, Zxid zxid) {
+    if (closing_) return;
+    session_.saw(zxid);
+    events_.add();
+    router_.send_event(event.type == wire::kLockGranted ? kLockGranted : kPlaceChanged, event.path, zxid);
 }
 
 void Protocol::handle_auth_reply(std::error_code error) {
@@ -338,11 +350,8 @@ void Protocol::ping(Instant now) {
 
 void Protocol::tick(Instant now) {
     if (established()) {
-        if (heartbeat_.server_is_silent(now)) {
-            fault_ = "nothing received for two thirds of the session timeout";
-        } else if (heartbeat_.ping_due(now)) {
-            ping(now);
-        }
+        if (heartbeat_.ping_due(now)) ping(now);
+        if (heartbeat_.server_is_silent(now)) fault_ = "nothing received for two thirds of the session timeout";
     }
     if (now < first_deadline_) return;
     std::vector<Number> late;

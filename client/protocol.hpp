@@ -93,6 +93,7 @@ public:
     /// True if no request will ever be sent again: closed, refused credentials, or expired without renewal.
     [[nodiscard]] bool terminated() const;
     [[nodiscard]] Session session() const { return session_.get(); }
+    [[nodiscard]] SessionId session_id() const { return session_.id(); }
     [[nodiscard]] Millis session_timeout() const { return heartbeat_.timeout(); }
     /// See Client::session_deadline().
     [[nodiscard]] Instant session_deadline() const { return heartbeat_.session_deadline(); }
@@ -129,6 +130,7 @@ private:
     void handle_reply(std::string_view frame, Instant now);
     void finish(const RequestQueue::Answered& request, std::string_view body, Instant now);
     void handle_event(std::string_view body, Zxid zxid);
+    void handle_lock_event(const wire::WatcherEvent& event, Zxid zxid);
     void handle_auth_reply(std::error_code error);
 
     Options options_;

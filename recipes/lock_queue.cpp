@@ -71,8 +71,8 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
             co_await enter_queue(client, parent, options, deadline, create_owned, next_until);
             co_return own;
         } catch (const system_error& failure) {
-            // After a restore, a server answers pings, but holds creates of ephemerals for a while. A client that
-            // keeps sending does not ping, so it may be reconnecting at a later timeout.
+            // After a restore, a server answers pings, but holds creates of ephemerals for a while. The client
+            // may be reconnecting at a later timeout.
             held = failure.code() == Errc::kOperationTimeout && (held || client.state() == State::kConnected);
             if (!held || Deadline::clock::now() >= deadline) throw;
         }

@@ -217,6 +217,32 @@ TEST_CASE("a ping leaves after a third of the timeout without requests", "[clien
     CHECK(talk.protocol.fault() == nullptr);
 }
 
+TEST_CASE("a client whose requests are held keeps its connection and its session by pings", "[client]") {
+    Dialogue talk;
+    talk.connect();
+    for (int second = 0; second < 20; ++second) {
+        talk.ask(talk.make.remove("/a", {}));
+        talk.hear();
+        talk.pass(1s);
+        if (ops_of(talk.hear()) == Ops{OpCode::kPing}) talk.answer(wire::kXidPing);
+        REQUIRE(talk.protocol.fault() == nullptr);
+        REQUIRE(talk.protocol.session_deadline() >= talk.now + 6s);
+    }
+}
+
+TEST_CASE("a client that has stalled pings before it leaves its server", "[client]") {
+    Dialogue talk;
+    talk.connect();
+    talk.pass(7s);
+    CHECK(ops_of(talk.hear()) == Ops{OpCode::kPing});
+    talk.pass(899ms);
+    CHECK(talk.protocol.fault() == nullptr);
+    const bool answers = GENERATE(true, false);
+    if (answers) talk.answer(wire::kXidPing);
+    talk.pass(1ms);
+    CHECK((talk.protocol.fault() == nullptr) == answers);
+}
+
 TEST_CASE("a server that is silent for two thirds of the timeout is left", "[client]") {
     Dialogue talk;
     talk.connect();
