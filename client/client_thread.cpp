@@ -2,16 +2,24 @@
 
 #include "client/error.hpp"
 #include "client/process.hpp"
+#include "client/strand.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_future.hpp>
 #include <boost/system/system_error.hpp>
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
-#include <future>
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <ctime>
+#include <exception>
 #include <mutex>
 #include <stdexcept>
 #include <thread>
@@ -20,8 +28,48 @@ namespace zabd::client {
 
 namespace asio = boost::asio;
 
+namespace {
+
+/// The end of a call, for which its thread waits. It costs one system call on each side, and a std::future twice that.
+class CallEnd {
+public:
+    void finish(std::exception_ptr failure) {
+        failure_ = std::move(failure);
+        if (phase_.exchange(kFinished) == kAsleep) ::syscall(SYS_futex, &phase_, FUTEX_WAKE_PRIVATE, 1);
+    }
+    /// False: `limit` has passed first. Throws the call's exception.
+    bool wait(Millis limit) {
+        const bool limited = limit < std::chrono::years(100);
+        const auto deadline = std::chrono::steady_clock::now() + (limited ? std::max(limit, Millis(0)) : Millis(0));
+        auto expected = kRunning;
+        phase_.compare_exchange_strong(expected, kAsleep);
+        while (phase_ != kFinished) {
+            const std::chrono::nanoseconds left = deadline - std::chrono::steady_clock::now();
+            if (limited && left.count() <= 0) return false;
+            const timespec time{.tv_sec = left.count() / std::nano::den, .tv_nsec = left.count() % std::nano::den};
+            ::syscall(SYS_futex, &phase_, FUTEX_WAIT_PRIVATE, kAsleep, limited ? &time : nullptr);
+        }
+        if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
+        return true;
+    }
+
+private:
+    static constexpr std::uint32_t kRunning = 0, kAsleep = 1, kFinished = 2;
+
+    std::atomic<std::uint32_t> phase_ = kRunning;
+    std::exception_ptr failure_;
+};
+
+asio::io_context& single_threaded(asio::io_context& context) {
+    declare_single_threaded(context);
+    return context;
+}
+
+}  // namespace
+
 struct ClientThread::Loop {
-    Loop(std::string_view connection_string, const Options& options) : client(io, connection_string, options) {}
+    Loop(std::string_view connection_string, const Options& options)
+        : client(single_threaded(io), connection_string, options) {}
 
     void run(const CallbackErrorHandler& on_error) {
         while (!io.stopped()) {
@@ -37,8 +85,8 @@ struct ClientThread::Loop {
     asio::io_context io{1};
     asio::executor_work_guard<asio::io_context::executor_type> work{io.get_executor()};
     Client client;
-    std::mutex mutex;    // protects `ended`, so that no task starts after end()
-    bool ended = false;  // end() was called
+    std::mutex mutex;                 // held while `ended` is set, so that no task starts after end()
+    std::atomic<bool> ended = false;  // end() was called
     std::thread thread;
 };
 
@@ -59,6 +107,13 @@ void ClientThread::refuse_forked_child() const {
                   "the client belongs to the parent process: make a new one after fork()");
 }
 
+bool ClientThread::gone() const { return inherited() || loop_->ended; }
+
+void ClientThread::refuse_if_gone() const {
+    refuse_forked_child();
+    if (loop_->ended) throw boost::system::system_error(make_error_code(Errc::kClosed));
+}
+
 bool ClientThread::is_current() const { return loop_->io.get_executor().running_in_this_thread(); }
 
 Client& ClientThread::client() {
@@ -70,7 +125,7 @@ void ClientThread::end() {
     if (inherited()) return;
     {
         const std::scoped_lock lock(loop_->mutex);
-        if (std::exchange(loop_->ended, true)) return;
+        if (loop_->ended.exchange(true)) return;
     }
     loop_->client.close(asio::detached);
     loop_->work.reset();
@@ -78,15 +133,20 @@ void ClientThread::end() {
 }
 
 void ClientThread::run_to_end(asio::awaitable<void> work) {
+    static_cast<void>(run_for(Millis::max(), std::move(work)));
+}
+
+bool ClientThread::run_for(Millis limit, asio::awaitable<void> work) {
     refuse_forked_child();
     refuse_own_thread();
-    std::future<void> end;
+    const auto end = std::make_shared<CallEnd>();
     {
         const std::scoped_lock lock(loop_->mutex);
-        if (loop_->ended) throw boost::system::system_error(make_error_code(Errc::kClosed));
-        end = asio::co_spawn(loop_->io, std::move(work), asio::use_future);
+        refuse_if_gone();
+        asio::co_spawn(loop_->io, std::move(work),
+                       [end](std::exception_ptr failure) { end->finish(std::move(failure)); });
     }
-    end.get();
+    return end->wait(limit);
 }
 
 void ClientThread::post(asio::any_completion_handler<void()> task) {

@@ -30,6 +30,10 @@ public:
     [[nodiscard]] bool inherited() const;
     /// Throws kClosed if inherited().
     void refuse_forked_child() const;
+    /// Whether inherited(), or end() was called. Takes no lock.
+    [[nodiscard]] bool gone() const;
+    /// Throws kClosed if gone().
+    void refuse_if_gone() const;
     /// Whether the caller runs on the client's thread.
     [[nodiscard]] bool is_current() const;
 
@@ -50,6 +54,8 @@ public:
             return std::move(*result);
         }
     }
+    /// As run(), but waits for `limit` at most. False: the coroutine goes on, and its outcome is lost.
+    [[nodiscard]] bool run_for(Millis limit, boost::asio::awaitable<void> work);
     /// Queues the task for the thread. After end(), runs it at once on the caller's thread.
     void post(boost::asio::any_completion_handler<void()> task);
     /// Throws std::logic_error if called on the client's thread.
@@ -95,7 +101,12 @@ public:
                                                              std::move(work), *value_));
         }
     }
-    /// For code that runs on the thread.
+    /// For the value's thread-safe members, on the caller's thread. Throws kClosed where run() would.
+    [[nodiscard]] T& local() const {
+        thread_->refuse_if_gone();
+        return *value_;
+    }
+    /// For code that runs on the thread, and for thread-safe members unless the thread is gone().
     [[nodiscard]] T& value() const { return *value_; }
     [[nodiscard]] const std::shared_ptr<ClientThread>& thread() const { return thread_; }
 

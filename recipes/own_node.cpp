@@ -5,6 +5,8 @@
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/waiting.hpp"
 
+#include <boost/asio/this_coro.hpp>
+
 #include <utility>
 #include <vector>
 
@@ -94,7 +96,11 @@ void OwnNode::discard(client::Watch watch) noexcept {  // NOLINT(bugprone-except
 }
 
 asio::awaitable<void> OwnNode::remove(client::Watch watch) {
-    if (client_) co_await run_shielded(executor_, removal(std::move(watch)));
+    const auto cancellation = co_await asio::this_coro::cancellation_state;
+    if (!client_) co_return;
+    auto work = removal(std::move(watch));
+    auto wait = cancellation.slot().is_connected() ? run_shielded(executor_, std::move(work)) : std::move(work);
+    co_await std::move(wait);
 }
 
 asio::awaitable<void> OwnNode::removal(client::Watch watch) {
