@@ -11,6 +11,7 @@
 #include <chrono>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -60,18 +61,60 @@ asio::awaitable<bool> run_in_background(std::function<void()> work, std::functio
 }
 
 asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned, std::chrono::milliseconds timeout) {
+    auto lookup = resolve_all({std::move(host)}, std::move(abandoned), timeout, timeout);
+    auto answers = co_await std::move(lookup);
+    if (answers.empty()) co_return Resolved{.error = asio::error::operation_aborted};
+    co_return std::move(answers.front().found);
+}
+
+asio::awaitable<std::vector<ResolvedHost>> resolve_all(std::vector<Host> hosts, std::function<bool()> abandoned,
+                                                       std::chrono::milliseconds timeout,
+                                                       std::chrono::milliseconds patience) {
     asio::steady_timer timer(co_await asio::this_coro::executor);
     ProcessOwner owner;
     owner.claim();
-    dns::Lookup lookup(host.name, timeout);
-    auto answer = lookup.poll();
-    while (!answer) {
-        timer.expires_after(lookup.pause());
+    std::vector<dns::Lookup> lookups;
+    lookups.reserve(hosts.size());
+    for (const auto& host : hosts) lookups.emplace_back(host.address.empty() ? host.name : host.address, timeout);
+    const auto began = std::chrono::steady_clock::now();
+    std::vector<std::optional<Resolved>> answers(hosts.size());
+    const auto is_running = [](const std::optional<Resolved>& answer) { return !answer; };
+    const auto is_usable = [](const std::optional<Resolved>& answer) { return answer && !answer->error; };
+    std::vector<ResolvedHost> resolved;
+    for (;;) {
+        const bool late = patience < timeout && std::chrono::steady_clock::now() - began >= patience;
+        for (std::size_t i = 0; i < hosts.size(); ++i) {
+            if (answers[i]) continue;
+            if (const auto answer = lookups[i].poll()) answers[i] = resolved_from(*answer, hosts[i].port);
+        }
+        if (std::ranges::none_of(answers, is_running) || (late && std::ranges::any_of(answers, is_usable))) break;
+        timer.expires_after(lookups.front().pause());
         co_await timer.async_wait(kAsValue);
-        if (abandoned() || owner.inherited()) co_return Resolved{.error = asio::error::operation_aborted};
-        answer = lookup.poll();
+        if (abandoned() || owner.inherited()) co_return resolved;
     }
-    co_return resolved_from(*answer, host.port);
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (auto& answer = answers[i]) resolved.push_back({std::move(hosts[i]), std::move(*answer)});
+    co_return resolved;
+}
+
+std::vector<ResolvedHost> servers_of(const std::vector<ResolvedHost>& hosts) {
+    std::vector<ResolvedHost> servers;
+    for (const auto& [host, found] : hosts) {
+        const auto v4 = std::ranges::count_if(found.endpoints, [](const auto& one) { return one.address().is_v4(); });
+        if (v4 <= 1 && std::ssize(found.endpoints) - v4 <= 1) {
+            servers.push_back({host, found});
+            continue;
+        }
+        for (const auto& endpoint : found.endpoints)
+            servers.push_back({{host.name, host.port, endpoint.address().to_string()}, {.endpoints = {endpoint}}});
+    }
+    return servers;
+}
+
+std::vector<Host> hosts_of(const std::vector<ResolvedHost>& hosts) {
+    std::vector<Host> plain(hosts.size());
+    std::ranges::transform(hosts, plain.begin(), &ResolvedHost::host);
+    return plain;
 }
 
 }  // namespace zabd::client

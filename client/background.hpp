@@ -27,8 +27,24 @@ struct Resolved {
 };
 
 /// If the resolver is slow or fails, returns its last good answer, unless it has reported that the name no longer
-/// exists: the address may belong to another ensemble by now. Needs no thread for a numeric address.
+/// exists: the address may belong to another ensemble by now. Needs no thread for a numeric address or Host::address.
 boost::asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned,
                                          std::chrono::milliseconds timeout = std::chrono::seconds(30));
+
+struct ResolvedHost {
+    Host host;
+    Resolved found;
+};
+
+/// As resolve(), for all hosts at once, in their order. After `patience`, the result leaves out the lookups that still
+/// run, provided that some host has an address. Empty if abandoned.
+boost::asio::awaitable<std::vector<ResolvedHost>> resolve_all(std::vector<Host> hosts, std::function<bool()> abandoned,
+                                                              std::chrono::milliseconds timeout,
+                                                              std::chrono::milliseconds patience);
+
+/// The servers that these hosts stand for. A name with at most one address of each family is one server, as is a name
+/// without any. Otherwise each address is a server.
+[[nodiscard]] std::vector<ResolvedHost> servers_of(const std::vector<ResolvedHost>& hosts);
+[[nodiscard]] std::vector<Host> hosts_of(const std::vector<ResolvedHost>& hosts);
 
 }  // namespace zabd::client

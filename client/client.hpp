@@ -108,6 +108,14 @@ template <class Token, class Result>
 concept TokenFor =
     !detail::kIsOptions<std::remove_cvref_t<Token>> && boost::asio::completion_token_for<Token, Completion<Result>>;
 
+/// For the recipes: what Handle::standing() returns.
+struct Standing {
+    std::chrono::steady_clock::time_point deadline{};  // Handle::session_deadline()
+    State state = State::kClosed;
+    SessionId session = SessionId::kNone;
+    std::uint64_t connection = 0;  // Counters::connections, which tells the connections apart
+};
+
 /// All operations of a client, without ownership of the session. Copy it freely; copies stay valid when the Client is
 /// moved.
 class Handle {
@@ -363,6 +371,8 @@ public:
 
     // --- for the recipes ---
 
+    /// All that a grant depends on. It takes no lock.
+    [[nodiscard]] Standing standing() const;
     /// Pings now, if the client is connected and awaits no other ping's reply. The reply advances session_deadline().
     void ping() const;
     /// Passes it to Options::on_background_error.
@@ -382,6 +392,11 @@ public:
     auto children_page(std::string_view path, std::optional<std::string_view> cursor, const CallOptions& options,
                        TokenFor<std::string> auto&& token) const {
         return start<std::string>(maker().children_page(path, cursor, options), token);
+    }
+    /// The reply to wire/place_request.hpp as it came. If it waits, the watch gets kLockGranted or kPlaceChanged.
+    auto place(std::string_view path, std::string_view name, const ReadOptions& options,
+               TokenFor<std::string> auto&& token) const {
+        return start<std::string>(maker().place(path, name, options), token);
     }
 
 protected:
@@ -446,8 +461,8 @@ public:
     Client& operator=(Client&&) noexcept;
     ~Client();
 
-    /// Makes a client on the awaiting coroutine's executor, and waits until it has a session. Throws the errors of
-    /// connected().
+    /// Makes a client on the awaiting coroutine's executor, and waits until it has a session, unless
+    /// Options::wait_for_session is false. Throws the errors of connected().
     static boost::asio::awaitable<Client> connect(std::string connection_string, Options options = {});
 
 private:

@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "client/as_value.hpp"
-#include "client/background.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 
@@ -16,11 +15,11 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::microseconds kLocalRoundTrip{250};  // within one zone
-constexpr Millis kLookupWaitMax{100};
 
 }  // namespace
 
-ConnectRace::ConnectRace(const asio::any_io_executor& executor, const std::vector<Host>& hosts, const Options& options)
+ConnectRace::ConnectRace(const asio::any_io_executor& executor, const std::vector<ResolvedHost>& hosts,
+                         const Options& options)
     : timeout_(options.connect_timeout), tls_(options.tls.has_value()), changed_(executor) {
     ZABD_ASSERT(!hosts.empty());
     for (const auto& host : hosts) candidates_.emplace_back(executor, host);
@@ -28,12 +27,8 @@ ConnectRace::ConnectRace(const asio::any_io_executor& executor, const std::vecto
 
 asio::awaitable<std::optional<NearHost>> ConnectRace::run(Channel& channel) {
     auto& favourite = candidates_.front();
-    const std::function resolved = [&] { return !first_in(Phase::kResolving); };
     const std::function finished = [&] { return first_in(Phase::kConnected) || !first_in(Phase::kConnecting); };
     const std::function decided = [&] { return favourite.phase == Phase::kConnected || !first_in(Phase::kConnecting); };
-
-    for (auto& candidate : candidates_) spawn(look_up(candidate));
-    co_await wait_until(resolved, kLookupWaitMax);
 
     const auto began = Clock::now();
     start(favourite);
@@ -66,13 +61,6 @@ void ConnectRace::stop() {
     }
 }
 
-asio::awaitable<void> ConnectRace::look_up(Candidate& candidate) {
-    auto lookup = resolve(candidate.host, [this] { return stopped_; }, timeout_);
-    auto found = co_await std::move(lookup);
-    candidate.endpoints = std::move(found.endpoints);
-    candidate.phase = found.error ? Phase::kOut : Phase::kResolved;
-}
-
 asio::awaitable<void> ConnectRace::connect(Candidate& candidate) {
     if (stopped_) co_return;
     const auto error = co_await candidate.channel.connect(std::move(candidate.endpoints));
@@ -80,13 +68,9 @@ asio::awaitable<void> ConnectRace::connect(Candidate& candidate) {
 }
 
 void ConnectRace::start(Candidate& candidate) {
-    if (candidate.phase != Phase::kResolved) return;
+    if (candidate.phase != Phase::kWaiting) return;
     candidate.phase = Phase::kConnecting;
-    spawn(connect(candidate));
-}
-
-void ConnectRace::spawn(asio::awaitable<void> step) {
-    asio::co_spawn(changed_.get_executor(), std::move(step),
+    asio::co_spawn(changed_.get_executor(), connect(candidate),
                    [self = shared_from_this()](const std::exception_ptr&) { self->changed_.cancel(); });
 }
 

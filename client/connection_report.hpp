@@ -4,7 +4,7 @@
 // The cause of a failure is kept until a server has granted a session. It begins with the server's name if the client
 // has several.
 //
-// Threads   server(), error() and add_counts() are thread-safe. The rest runs on the client's strand.
+// Threads   server(), error() and the counts are thread-safe. The rest runs on the client's strand.
 #pragma once
 
 #include "client/counters.hpp"
@@ -42,6 +42,7 @@ public:
     /// Empty without a connection.
     [[nodiscard]] std::string server() const { return server_.get(); }
     [[nodiscard]] std::string error() const { return error_.get(); }
+    [[nodiscard]] std::uint64_t connections() const { return connections_.get(); }
     /// Sets the counters of connections.
     void add_counts(Counters& counters) const;
 

@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "client/as_value.hpp"
-#include "client/background.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,15 +12,33 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
+constexpr Millis kLookupPatience{100};
+
 }  // namespace
 
 Dialer::Dialer(const asio::any_io_executor& executor, const Options& options, const Protocol& protocol,
                ConnectionReport& report)
     : options_(options), protocol_(protocol), report_(report), channel_(executor), timer_(executor) {}
 
+asio::awaitable<std::vector<Host>> Dialer::look_up(std::vector<Host> names, std::size_t round) {
+    if (options_.open_socket) co_return names;
+    const auto timeout = options_.connect_timeout;
+    const auto patience = round == 0 ? std::min(kLookupPatience, timeout / 2) : timeout;
+    auto lookups = resolve_all(std::move(names), [this] { return protocol_.terminated(); }, timeout, patience);
+    const auto answers = co_await std::move(lookups);
+    servers_ = servers_of(answers);
+    co_return hosts_of(servers_);
+}
+
 asio::awaitable<std::optional<NearHost>> Dialer::race(std::vector<Host> hosts) {
     ZABD_ASSERT(!up_);
-    const auto running = std::make_shared<ConnectRace>(timer_.get_executor(), hosts, options_);
+    std::vector<ResolvedHost> resolved;
+    for (const auto& host : hosts) {
+        const auto known = std::ranges::find(servers_, host, &ResolvedHost::host);
+        if (known != servers_.end() && !known->found.error) resolved.push_back(*known);
+    }
+    if (resolved.empty()) co_return std::nullopt;
+    const auto running = std::make_shared<ConnectRace>(timer_.get_executor(), resolved, options_);
     race_ = running;
     co_return co_await running->run(channel_);
 }
@@ -36,6 +53,8 @@ asio::awaitable<std::optional<Login>> Dialer::dial(Host host, std::size_t round,
         co_return std::nullopt;
     }
     up_ = true;
+    error_code reset_already;
+    if (!options_.open_socket) peer_ = channel_.socket().remote_endpoint(reset_already);
     report_.connected(host);
     co_return login;
 }
@@ -84,8 +103,13 @@ asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const
 }
 
 asio::awaitable<bool> Dialer::connect_tcp(const Host& host, std::size_t round, const std::shared_ptr<void>& owner) {
-    auto lookup = resolve(host, [this] { return protocol_.terminated(); }, options_.connect_timeout);
-    auto found = co_await std::move(lookup);
+    Resolved found;
+    if (const auto known = std::ranges::find(servers_, host, &ResolvedHost::host); known != servers_.end()) {
+        found = known->found;
+    } else {
+        auto lookup = resolve(host, [this] { return protocol_.terminated(); }, options_.connect_timeout);
+        found = co_await std::move(lookup);
+    }
     // If another source follows DNS in nsswitch.conf, an outage looks like a removed name. So once all servers have
     // failed, try the old address. Only a resumed session may: another ensemble at that address would refuse it.
     const bool last_resort = found.error && round > 0 && protocol_.session().id != SessionId::kNone;

@@ -1,4 +1,4 @@
-// Opens the client's connections, one at a time: the first SASL step, the DNS lookup, TCP, and the TLS handshake.
+// Opens the client's connections, one at a time: the DNS lookup, the first SASL step, TCP, and the TLS handshake.
 //
 // Time      Options::connect_timeout applies to the lookup, and again to TCP and TLS together. The SASL step has none.
 // Use       hang_up() ends a pause or an attempt early. Once the protocol has terminated, no attempt succeeds and no
@@ -6,6 +6,7 @@
 // Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.
 #pragma once
 
+#include "client/background.hpp"
 #include "client/connect_race.hpp"
 #include "client/connection_report.hpp"
 #include "client/hosts.hpp"
@@ -32,7 +33,11 @@ public:
     Dialer(const boost::asio::any_io_executor& executor, const Options& options, const Protocol& protocol,
            ConnectionReport& report);
 
-    /// Opens TCP to one of the nearest of `hosts`. The next dial() must be for that server, and continues from there.
+    /// Resolves the names, and returns the servers that they stand for. Later attempts use these answers. In the first
+    /// round, a name whose lookup takes long is left out, and dial() looks it up again.
+    boost::asio::awaitable<std::vector<Host>> look_up(std::vector<Host> names, std::size_t round);
+    /// Opens TCP to one of the nearest of `hosts`, as far as look_up() has returned them. The next dial() must be for
+    /// that server, and continues from there.
     boost::asio::awaitable<std::optional<NearHost>> race(std::vector<Host> hosts);
     /// Returns the login to send if the channel is up now; nullopt if the attempt has failed. If the server has several
     /// addresses, `round` selects the first. `owner` keeps this object alive while a timer waits.
@@ -42,6 +47,8 @@ public:
 
     /// True from a successful dial() until hang_up().
     [[nodiscard]] bool up() const { return up_; }
+    /// The server's end of the channel, while that is up. Unspecified with Options::open_socket.
+    [[nodiscard]] const boost::asio::ip::tcp::endpoint& peer() const { return peer_; }
     [[nodiscard]] Channel& channel() { return channel_; }
 
 private:
@@ -54,7 +61,9 @@ private:
     const Options& options_;
     const Protocol& protocol_;
     ConnectionReport& report_;
-    Channel channel_;  // between attempts it is open only after a race
+    Channel channel_;                    // between attempts it is open only after a race
+    std::vector<ResolvedHost> servers_;  // of the last look_up()
+    boost::asio::ip::tcp::endpoint peer_;
     std::weak_ptr<ConnectRace> race_;
     boost::asio::steady_timer timer_;
     bool up_ = false;

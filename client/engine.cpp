@@ -6,19 +6,19 @@
 #include "client/completion.hpp"
 #include "client/error.hpp"
 #include "client/four_letter_word.hpp"
+#include "client/random_id.hpp"
 #include "client/security.hpp"
+#include "client/strand.hpp"
 
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/strand.hpp>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <optional>
-#include <random>
 #include <utility>
 
 namespace zabd::client {
@@ -28,7 +28,6 @@ namespace asio = boost::asio;
 using boost::asio::ip::tcp;
 
 constexpr std::size_t kInputBytes = 64 << 10;
-constexpr std::size_t kReadsPerTurn = 16;
 constexpr Millis kCloseTimeout{1'000};
 constexpr Millis kProbeTimeout{1'000};
 constexpr Millis kProbePauseMax{60'000};
@@ -50,15 +49,15 @@ std::optional<std::string> find_config_error(std::string_view connection_string,
 
 }  // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed, and make_strand() only copies
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed, and strand_of() only copies
 Engine::Engine(Executor executor, std::string_view connection_string, const Options& options)
-    : executor_(asio::make_strand(executor)),
+    : executor_(strand_of(executor)),
       options_(options),
       default_acl_(options.default_acl.empty() ? nullptr : std::make_shared<AclList>(options.default_acl)),
       servers_(connection_string),
       target_(ConnectionString::parse(connection_string).value_or(ConnectionString())),
       protocol_(options, target_.chroot),
-      rotation_(target_.hosts, options_, std::random_device{}()),
+      rotation_(target_.hosts, options_, std::hash<std::string>{}(random_id())),
       report_(options_, rotation_),
       dialer_(executor_, options_, protocol_, report_),
       members_watch_(options.follow_members ? std::make_shared<MembersWatch>() : nullptr),
@@ -67,7 +66,7 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       close_timer_(executor_),
       move_timer_(executor_),
       near_timer_(executor_),
-      input_(kInputBytes) {
+      input_(std::make_unique_for_overwrite<char[]>(kInputBytes)) {
     if (target_.tls && !options_.tls) options_.tls.emplace();
     if (const auto problem = find_config_error(connection_string, options_, dialer_.channel())) {
         config_error_ = Errc::kBadArguments;
@@ -180,6 +179,15 @@ Counters Engine::counters() const {
     return counters;
 }
 
+/// The order of the reads matters. A deadline is never taken for that of an earlier session, and a state never for that
+/// of an earlier connection.
+Standing Engine::standing() const {
+    return {.deadline = std::chrono::steady_clock::time_point(protocol_.session_deadline().time_since_epoch()),
+            .state = protocol_.state(),
+            .session = protocol_.session_id(),
+            .connection = report_.connections()};
+}
+
 std::error_code Engine::end_reason() const {
     if (protocol_.state() == State::kClosed) return Errc::kClosed;
     if (protocol_.state() == State::kAuthFailed) return Errc::kAuthFailed;
@@ -197,7 +205,7 @@ void Engine::finish_waiters() {
 std::shared_ptr<EventQueue> Engine::make_queue(std::size_t capacity) {
     auto queue = std::make_shared<EventQueue>(weak_from_this(), executor_, capacity);
     const auto add = [this, queue, seen = protocol_.state()] {
-        queues_.push_back(queue);
+        queues_.insert(queue);
         protocol_.add_sink(*queue);
         // The program may have read state() after it made the Watch, and then expects an event for each later change.
         if (const auto state = protocol_.state(); state != seen)
@@ -210,7 +218,7 @@ std::shared_ptr<EventQueue> Engine::make_queue(std::size_t capacity) {
 void Engine::drop(std::shared_ptr<EventQueue> queue) {
     post([this, queue = std::move(queue)] {
         protocol_.drop_sink(*queue, now());
-        std::erase(queues_, queue);
+        queues_.erase(queue);
     });
 }
 
@@ -261,6 +269,12 @@ asio::awaitable<void> Engine::keep_connected() {
             if (protocol_.terminated()) break;
             rotation_.restore_given();
         }
+        if (rotation_.round_begins()) {
+            auto lookup = dialer_.look_up(rotation_.names(), rotation_.round());
+            const auto servers = co_await std::move(lookup);
+            if (protocol_.terminated()) break;
+            rotation_.set_servers(servers);
+        }
         const auto near = co_await choose_near();
         if (protocol_.terminated()) break;
         const auto host = rotation_.next(now());
@@ -274,6 +288,7 @@ asio::awaitable<void> Engine::keep_connected() {
         auto login = co_await std::move(attempt);
         close_if_inherited();
         if (!login || protocol_.terminated()) continue;
+        rotation_.reached(dialer_.peer().address().to_string());
         const auto timeout = rotation_.handshake_timeout(protocol_.session_timeout());
         established_ = false;
         protocol_.connected(now(), std::move(*login));
@@ -354,25 +369,33 @@ void Engine::disconnect() {
     set_timer();
 }
 
+/// Without TLS, Asio reads. Waiting for readiness would cost a change of the epoll set and a false wake-up each time.
 void Engine::wait_for_input() {
     auto& channel = dialer_.channel();
-    if (channel.more()) return asio::post(executor_, [self = shared_from_this()] { self->read_input(); });
-    channel.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code& error) {
-        if (!error) self->read_input();
-    });
+    auto self = shared_from_this();
+    const auto is_current = [this, attempt = attempt_] { return attempt == attempt_ && dialer_.up(); };
+    if (!channel.encrypted()) {
+        auto handle = [self = std::move(self), is_current](const error_code& error, std::size_t size) {
+            if (is_current()) self->handle_input(error, size);
+        };
+        return channel.socket().async_read_some(asio::buffer(input_.get(), kInputBytes), std::move(handle));
+    }
+    auto read = [self = std::move(self), is_current](const error_code& error = {}) {
+        if (!error && is_current()) self->read_encrypted();
+    };
+    channel.more() ? asio::post(executor_, std::move(read))
+                   : channel.socket().async_wait(tcp::socket::wait_read, std::move(read));
 }
 
-void Engine::read_input() {
-    auto& channel = dialer_.channel();
-    for (std::size_t reads = 0; dialer_.up() && reads < kReadsPerTurn; ++reads) {
-        error_code error;
-        const auto size = channel.read_some(input_, error);
-        if (error == asio::error::would_block) break;
-        if (error) return lose_connection(channel.explain(error));
-        protocol_.receive({input_.data(), size}, now());
-        if (protocol_.fault()) break;
-        if (size < input_.size()) break;
-    }
+void Engine::read_encrypted() {
+    error_code error;
+    const auto size = dialer_.channel().read_some({input_.get(), kInputBytes}, error);
+    error == asio::error::would_block ? wait_for_input() : handle_input(error, size);
+}
+
+void Engine::handle_input(const error_code& error, std::size_t size) {
+    if (error) return lose_connection(dialer_.channel().explain(error));
+    protocol_.receive({input_.get(), size}, now());
     after_input();
     if (dialer_.up()) wait_for_input();
 }
@@ -413,9 +436,10 @@ void Engine::after_input() {
     set_timer();
 }
 
+/// Nearly every request postpones the next wake-up. The timer then stays as it is, because a tick may come early.
 void Engine::set_timer() {
     const auto at = std::min(protocol_.next_wakeup(), waiters_.first_deadline());
-    if (at == timer_at_) return;
+    if (at == timer_at_ || (at > timer_at_ && at != Instant::max())) return;
     timer_at_ = at;
     if (at == Instant::max()) {
         timer_.cancel();
@@ -433,8 +457,23 @@ void Engine::set_timer() {
 // --- the move to another member, when the members have changed -------------------------------------------------------
 
 void Engine::follow_members() {
-    const auto text = members_watch_->follow(protocol_, now());
-    if (!text || !rotation_.set_members(*text) || move_ != Move::kNone) return;
+    auto text = members_watch_->follow(protocol_, now());
+    if (!text) return;
+    auto adopt = [self = shared_from_this(), text = std::move(*text)] { return self->adopt_members(text); };
+    asio::co_spawn(executor_, std::move(adopt), asio::detached);
+}
+
+/// The connection string may have another name for the connected server than its line. That is no reason to move.
+asio::awaitable<void> Engine::adopt_members(std::string text) {
+    const auto outdated = [this, attempt = attempt_, list = ++member_lists_] {
+        return attempt != attempt_ || list != member_lists_ || !dialer_.up() || protocol_.terminated();
+    };
+    auto lookup = resolve_all(rotation_.members_in(text), outdated, options_.connect_timeout, options_.connect_timeout);
+    const auto members = co_await std::move(lookup);
+    if (outdated()) co_return;  // each connection reads the members again
+    for (const auto& member : members)
+        if (std::ranges::count(member.found.endpoints, dialer_.peer()) != 0) rotation_.connected_to_member(member.host);
+    if (!rotation_.set_members(text) || move_ != Move::kNone) co_return;
     move_ = Move::kPlanned;
     move_timer_.expires_after(rotation_.move_delay(protocol_.session_timeout()));
     move_timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {

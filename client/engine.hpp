@@ -1,13 +1,13 @@
 // The shell of a client: connects Protocol, which does no I/O, to a socket, timers and the list of servers.
 //
-// - The engine waits until the socket is readable, reads into a buffer and passes the bytes to Protocol. All requests
+// - The engine reads from the socket into a buffer and passes the bytes to Protocol. All requests
 //   that are ready are sent once per turn of the loop, in one write.
 // - Inbox holds the calls, and Waiters those that wait for a session. HostRotation chooses the server, with
 //   MembersWatch. Dialer connects to it, and ConnectionReport records the result.
 //
 // Use       The engine is shared by the Client and by tasks that are queued on the executor. Watches have weak
 //           references.
-// Threads   Thread-safe. Calls go into an inbox, and all work is done on a strand of the executor.
+// Threads   Thread-safe. Calls go into an inbox, and all work is done on a strand of the executor (strand.hpp).
 #pragma once
 
 #include "client/call.hpp"
@@ -35,6 +35,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 namespace zabd::client {
@@ -83,6 +84,7 @@ public:
     [[nodiscard]] std::string connection_error() const { return report_.error(); }
     [[nodiscard]] Millis limit_of(Millis asked) const { return asked > Millis(0) ? asked : options_.operation_timeout; }
     [[nodiscard]] Counters counters() const;
+    [[nodiscard]] Standing standing() const;
     [[nodiscard]] std::atomic<int>& grants() { return grants_; }
     [[nodiscard]] WeakRegistry& keepers() { return keepers_; }
     /// Null if the options have none.
@@ -111,10 +113,12 @@ private:
     boost::asio::awaitable<void> look_for_quorum();
     boost::asio::awaitable<void> explain_refusal(Host host);
     void follow_members();
+    boost::asio::awaitable<void> adopt_members(std::string text);
     void move_when_answered();
 
     void wait_for_input();
-    void read_input();
+    void read_encrypted();
+    void handle_input(const error_code& error, std::size_t size);
     void write_output();
     /// Called after each input of Protocol: disconnects if Protocol has found a fault, writes, completes waiters that
     /// are due, and sets the timer.
@@ -153,6 +157,7 @@ private:
     boost::asio::steady_timer close_timer_;   // for the server's reply to the end of the session
     boost::asio::steady_timer move_timer_;
     boost::asio::steady_timer near_timer_;  // for leave_unless_serving()
+    std::uint64_t member_lists_ = 0;        // counts the lists of members that were read
     std::uint64_t attempt_ = 0;             // counts the attempts to connect
     Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
@@ -163,8 +168,8 @@ private:
     bool write_waits_ = false;  // until the socket is writable again
     bool looking_for_quorum_ = false;
     Waiters waiters_;
-    std::vector<std::shared_ptr<EventQueue>> queues_;
-    std::vector<char> input_;
+    std::unordered_set<std::shared_ptr<EventQueue>> queues_;
+    std::unique_ptr<char[]> input_;  // not zeroed: a short-lived client touches little of it
     Inbox inbox_;
 };
 

@@ -14,18 +14,53 @@ constexpr int kBackoffsPerSession = 4;
 
 Millis doubled(Millis time, std::size_t times) { return time * (std::int64_t{1} << std::min<std::size_t>(times, 20)); }
 
+Host without_address(const Host& host) { return {host.name, host.port}; }
+
+/// A name without an address matches each of its servers.
+bool may_be_same_server(const Host& one, const Host& other) {
+    if (one.port != other.port) return false;
+    if (!one.address.empty() && !other.address.empty()) return one.address == other.address;
+    return one.name == other.name || text_of(one) == text_of(other);
+}
+
 }  // namespace
 
 HostRotation::HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed)
-    : options_(options), configured_(given), members_(given), hosts_(given), random_(seed) {
+    : options_(options), configured_(given), members_(given), names_(given), random_(seed) {
+    replace_hosts(given);
+}
+
+void HostRotation::replace_hosts(std::vector<Host> hosts) {
+    hosts_ = std::move(hosts);
     if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
+    next_ = 0;
+}
+
+void HostRotation::set_servers(const std::vector<Host>& servers) {
+    ZABD_ASSERT(round_begins());
+    auto hosts = servers;
+    for (const auto& former : hosts_)
+        if (std::ranges::count(servers, without_address(former), without_address) == 0) hosts.push_back(former);
+    if (!std::ranges::is_permutation(hosts, hosts_)) {
+        const auto place = [&](const Host& host) { return std::ranges::find(names_, without_address(host)); };
+        std::ranges::stable_sort(hosts, {}, place);
+        replace_hosts(std::move(hosts));
+    }
+    std::ranges::rotate(hosts_, hosts_.begin() + static_cast<std::ptrdiff_t>(std::exchange(next_, 0)));
+    std::ranges::stable_partition(hosts_, [this](const Host& host) { return !was_just_lost(host); });
+}
+
+bool HostRotation::was_just_lost(const Host& host) const {
+    return round_ == 0 && last_served_ && may_be_same_server(host, *last_served_);
 }
 
 Host HostRotation::next(Instant now) {
     ZABD_ASSERT(next_ < hosts_.size());
-    if (attempts_++ == 0) disconnected_since_ = now;
-    if (preferred_) {
-        const auto found = std::ranges::find(hosts_, *std::exchange(preferred_, std::nullopt));
+    end_failed_round();
+    if (tried_++ == 0 && round_ == 0) disconnected_since_ = now;
+    if (const auto preferred = std::exchange(preferred_, std::nullopt)) {
+        const auto is_it = [&](const Host& host) { return may_be_same_server(host, *preferred); };
+        const auto found = std::ranges::find_if(hosts_, is_it);
         if (found != hosts_.end()) next_ = static_cast<std::size_t>(found - hosts_.begin());
     }
     current_ = hosts_[next_];
@@ -33,8 +68,15 @@ Host HostRotation::next(Instant now) {
     return current_;
 }
 
+void HostRotation::end_failed_round() {
+    if (!round_has_failed()) return;
+    ++round_;
+    tried_ = 0;
+}
+
 void HostRotation::served() {
-    if (std::exchange(attempts_, 0) == 0) return;
+    if (std::exchange(tried_, 0) == 0) return;
+    round_ = 0;
     last_served_ = current_;
     races_ = true;
 }
@@ -43,9 +85,8 @@ std::vector<Host> HostRotation::candidates() const {
     if (!options_.prefer_near || options_.open_socket || preferred_ || !races_) return {};
     std::vector<Host> untried;
     untried.reserve(hosts_.size());
-    for (std::size_t i = 0; i < hosts_.size() - attempts_ % hosts_.size(); ++i)
-        untried.push_back(hosts_[(next_ + i) % hosts_.size()]);
-    if (last_served_ && attempts_ < hosts_.size()) std::erase(untried, *last_served_);
+    for (std::size_t i = 0; i + tried_ < hosts_.size(); ++i) untried.push_back(hosts_[(next_ + i) % hosts_.size()]);
+    std::erase_if(untried, [this](const Host& host) { return was_just_lost(host); });
     if (untried.size() < 2) untried.clear();
     return untried;
 }
@@ -55,11 +96,6 @@ void HostRotation::race_won(const Host& host) {
     const auto winner = std::ranges::find(hosts_, host);
     ZABD_ASSERT(winner != hosts_.end());
     std::rotate(hosts_.begin(), winner, std::next(winner));
-}
-
-std::size_t HostRotation::round() const {
-    ZABD_ASSERT(attempts_ != 0);
-    return (attempts_ - 1) / hosts_.size();
 }
 
 /// Short at first, to get past a server that hangs. It doubles with each round, because all servers may be slow. The
@@ -81,25 +117,38 @@ Millis HostRotation::backoff(Instant now, Millis session_timeout) {
 }
 
 void HostRotation::restore_given() {
+    end_failed_round();
     races_ = true;
-    for (const auto& host : configured_)
-        if (std::ranges::count(hosts_, host) == 0) hosts_.push_back(host);
+    for (const auto& host : configured_) {
+        if (std::ranges::count(names_, host) != 0) continue;
+        names_.push_back(host);
+        hosts_.push_back(host);
+    }
+}
+
+std::vector<Host> HostRotation::members_in(std::string_view config_text) const {
+    ZABD_ASSERT(!configured_.empty());
+    return hosts_in(config_text, configured_, options_.tls.has_value());
+}
+
+void HostRotation::connected_to_member(const Host& member) {
+    current_.name = member.name;
+    last_served_ = current_;
 }
 
 bool HostRotation::set_members(std::string_view config_text) {
-    ZABD_ASSERT(!configured_.empty());
-    auto members = hosts_in(config_text, configured_, options_.tls.has_value());
+    auto members = members_in(config_text);
     if (members.empty()) return false;
+    const auto current = without_address(current_);
     if (!options_.prefer_near) {
         // A client that is about to move counts as one of its next server.
-        if (auto target = rebalanced(preferred_.value_or(current_), members_, members, random_))
+        if (auto target = rebalanced(preferred_.value_or(current), members_, members, random_))
             preferred_ = std::move(target);
     }
-    hosts_ = members_ = std::move(members);
-    if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
-    next_ = 0;
+    names_ = members_ = std::move(members);
+    replace_hosts(names_);
     // A move for an even load could take the client far away.
-    return options_.prefer_near ? std::ranges::count(hosts_, current_) == 0 : preferred_.has_value();
+    return options_.prefer_near ? std::ranges::count(names_, current) == 0 : preferred_.has_value();
 }
 
 Millis HostRotation::random_up_to(Millis limit) {

@@ -63,7 +63,9 @@ bool names_server(std::string_view chroot) {
 
 }  // namespace
 
-std::string text_of(const Host& host) { return host_port_text(host.name, host.port); }
+std::string text_of(const Host& host) {
+    return host_port_text(host.address.empty() ? host.name : host.address, host.port);
+}
 
 std::string ConnectionString::servers() const {
     std::string text;

@@ -51,6 +51,8 @@ public:
     void close();
 
     std::size_t read_some(std::span<char> buffer, boost::system::error_code& error);
+    /// If false, the caller may read from socket() in place of read_some().
+    [[nodiscard]] bool encrypted() const { return tls_ != nullptr; }
     /// Whether the next read_some() may return buffered TLS data although the socket has none.
     [[nodiscard]] bool more() const;
     /// May take bytes and still report would_block. Then call it again when the socket is writable, even without bytes.

@@ -28,6 +28,8 @@ namespace {
 constexpr auto kSlowName = "slow.test";  // 127.0.0.2 and 127.0.0.1, after a while
 constexpr auto kSlow = 1100ms;           // longer than a connection may take, and a question for the quorum
 constexpr Millis kConnectTimeout{300};
+constexpr auto kGrowingName = "growing.test";
+std::atomic<const char*> growing_meaning = "";
 constexpr auto kChangingName = "changing.test";
 std::atomic<const char*> changing_meaning = "127.0.0.1";
 
@@ -102,6 +104,7 @@ tcp::endpoint dead_address() { return {asio::ip::make_address("127.0.0.2"), serv
 
 extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo* hints, addrinfo** result) {
     const auto meaning = [](std::string_view asked) -> std::string {
+        if (asked == kGrowingName) return growing_meaning.load();
         if (asked == kChangingName) return changing_meaning.load();
         if (asked != kSlowName) return *changing_meaning == '\0' ? "" : "silent";  // no thread stays for later forks
         std::this_thread::sleep_for(kSlow);
@@ -145,6 +148,30 @@ TEST_CASE("a server's dead address is given up in time, however long its name to
         const auto [error] = co_await client.connected(kTimeMax, as_value);
         timings::record_since("client: connects past a slow name and a dead address", began, 5s);
         CHECK(!error);
+        co_await client.close();
+    });
+}
+
+TEST_CASE("a client resolves its name again, and tries the address that it has lost last", "[client]") {
+    run([]() -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        const auto port = ":" + std::to_string(server_port());
+        std::vector<std::string> log;
+        const Options options{.connect_timeout = kOutOfReach,
+                              .shuffle_hosts = false,
+                              .log = [&](const std::string& line) { log.push_back(line); }};
+        growing_meaning = "127.0.0.1";
+        Client client(executor, kGrowingName + port, options);
+        co_await client.sync();
+        CHECK(client.server() == kGrowingName + port);
+
+        growing_meaning = "127.0.0.1 127.0.0.2 127.0.0.3";
+        co_await lose_connection(client);
+        co_await client.sync();
+        CHECK(client.server() == server_address());
+        REQUIRE(log.size() == 5);
+        CHECK(log[2] == "cannot connect to 127.0.0.2" + port + ": Connection refused");
+        CHECK(log[3] == "cannot connect to 127.0.0.3" + port + ": Connection refused");
         co_await client.close();
     });
 }

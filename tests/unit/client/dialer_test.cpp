@@ -10,6 +10,19 @@
 
 namespace zabd::client::tests {
 
+TEST_CASE("a name is several servers if it has several addresses of one family", "[client][dialer]") {
+    const auto servers_at = [](const std::vector<std::string>& addresses) {
+        ResolvedHost name{{"zk"}, {}};
+        for (const auto& address : addresses)
+            name.found.endpoints.emplace_back(boost::asio::ip::make_address(address), 2181);
+        return ConnectionString{.hosts = hosts_of(servers_of({name})), .chroot = ""}.servers();
+    };
+    CHECK(servers_at({}) == "zk:2181");
+    CHECK(servers_at({"::1", "127.0.0.1"}) == "zk:2181");
+    CHECK(servers_at({"10.0.0.1", "10.0.0.2"}) == "10.0.0.1:2181,10.0.0.2:2181");
+    CHECK(servers_at({"fd00::1", "fd00::2", "10.0.0.1"}) == "[fd00::1]:2181,[fd00::2]:2181,10.0.0.1:2181");
+}
+
 TEST_CASE("a dial ends with a channel that is up, or with a report unless the client is closed", "[client][dialer]") {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor port(io, boost::asio::ip::tcp::v4());

@@ -3,6 +3,7 @@
 #include "tests/catch.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace zabd::client::tests {
 
@@ -89,6 +90,57 @@ TEST_CASE("a pause is at most a quarter of the absence and of the session's time
     CHECK(longest(2s) <= 500ms);
     CHECK(longest(1h) <= 2s);
     CHECK(longest(1h) > 1s);
+}
+
+TEST_CASE("each address of a name has a turn and a share of the session", "[client][rotation]") {
+    const Host one{"zk", 2181, "10.0.0.1"}, two{"zk", 2181, "10.0.0.2"}, three{"zk", 2181, "10.0.0.3"}, other{"other"};
+    const Options options{.shuffle_hosts = false};
+    HostRotation rotation({{"zk"}, other}, options, 1);
+    const auto fail_round = [&](const std::vector<Host>& resolved, const std::vector<Host>& tried) {
+        REQUIRE(rotation.round_begins());
+        rotation.set_servers(resolved);
+        for (const auto& host : tried) {
+            CHECK_FALSE(rotation.round_has_failed());
+            CHECK(rotation.next({}) == host);
+        }
+        REQUIRE(rotation.round_has_failed());
+        rotation.restore_given();
+    };
+    fail_round({one, two, three, other}, {one, two, three, other});
+    fail_round({other}, {one, two, three, other});  // the lookup of zk is slow
+    CHECK(rotation.handshake_timeout(12s) == 3s);
+    fail_round({three, two}, {three, two, other});
+    fail_round({{"zk"}, other}, {{"zk"}, other});
+}
+
+TEST_CASE("clients spread over the addresses of a name, and try a lost one last", "[client][rotation]") {
+    const std::vector<Host> servers{{"zk", 2181, "10.0.0.1"}, {"zk", 2181, "10.0.0.2"}, {"zk", 2181, "10.0.0.3"}};
+    const Options options{.prefer_near = true};
+    const bool name_grows = GENERATE(false, true);
+    std::set<std::string> chosen;
+    for (std::uint64_t seed = 0; seed < 30; ++seed) {
+        HostRotation rotation({{"zk"}}, options, seed);
+        rotation.set_servers(name_grows ? std::vector<Host>{{"zk"}} : servers);
+        const auto first = rotation.next({});
+        const auto lost = name_grows ? servers[seed % 3].address : first.address;
+        rotation.reached(lost);
+        rotation.served();
+        chosen.insert(lost);
+
+        rotation.set_servers(servers);
+        CHECK(rotation.candidates().size() == 2);
+        for (const bool last : {false, false, true}) CHECK((rotation.next({}).address == lost) == last);
+    }
+    CHECK(chosen.size() == 3);
+}
+
+TEST_CASE("a client stays at a member that it has dialled by another name", "[client][rotation]") {
+    const Options options{.prefer_near = GENERATE(false, true)};
+    HostRotation rotation({{"zk"}}, options, GENERATE(range(1u, 11u)));
+    (void)rotation.next({});
+    rotation.served();
+    rotation.connected_to_member({"b"});
+    CHECK_FALSE(rotation.set_members("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nversion=100000001"));
 }
 
 TEST_CASE("members replace the given servers until a round has failed", "[client][rotation]") {
