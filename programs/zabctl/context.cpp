@@ -1,6 +1,7 @@
 #include "programs/zabctl/context.hpp"
 
 #include "client/as_value.hpp"
+#include "client/background.hpp"
 #include "client/four_letter_word.hpp"
 #include "programs/zabctl/concurrently.hpp"
 #include "programs/zabctl/shell/shell.hpp"
@@ -21,16 +22,16 @@ constexpr std::size_t kReplyBytesMax = 512 << 20;
 
 /// Asks each server why there is no session, because the client reports only the last server's error.
 asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
-    const auto parsed = parse_server(server);
+    const auto hosts = co_await resolve_servers(server, timeout);
     std::vector<asio::awaitable<client::FourLetterWordReply>> questions;
-    questions.reserve(parsed.hosts.size());
-    for (const auto& host : parsed.hosts)
+    questions.reserve(hosts.size());
+    for (const auto& host : hosts)
         questions.push_back(client::send_four_letter_word(host, "srvr", std::min(timeout, kDiagnosis)));
     const auto answers = co_await all(std::move(questions));
     std::string text = fmt::format("no session within {} ms", timeout.count());
     for (std::size_t i = 0; i < answers.size(); ++i) {
         const auto& answer = answers[i];
-        text += fmt::format("; {}: {}", text_of(parsed.hosts[i]),
+        text += fmt::format("; {}: {}", text_of(hosts[i]),
                             answer.error        ? answer.error.message()
                             : answer.answered() ? "answers srvr, but opened no session (overloaded?)"
                                                 : "running, but not serving requests (no quorum?)");
@@ -152,6 +153,14 @@ client::ConnectionString parse_server(const std::string& text) {
         throw Failure(kUsage, fmt::format("{}; expected host:port,host:port/chroot", parsed.error().where));
     }
     return *std::move(parsed);
+}
+
+/// A name whose lookup is slow stays as it is, and is looked up again by the call that uses it.
+asio::awaitable<std::vector<client::Host>> resolve_servers(std::string text, client::Millis timeout) {
+    const auto limit = std::min(timeout, kDiagnosis / 2);
+    auto lookups = client::resolve_all(parse_server(text).hosts, [] { return false; }, limit, limit);
+    const auto answers = co_await std::move(lookups);
+    co_return client::hosts_of(client::servers_of(answers));
 }
 
 }  // namespace zabd::zabctl

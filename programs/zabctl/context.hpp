@@ -13,6 +13,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace zabd::zabctl {
 
@@ -63,5 +64,7 @@ private:
 
 /// Parses "host:port,host:port/chroot". Throws Failure (kUsage).
 [[nodiscard]] client::ConnectionString parse_server(const std::string& text);
+/// The servers of that text. A name with several addresses stands for a server at each of them.
+boost::asio::awaitable<std::vector<client::Host>> resolve_servers(std::string text, client::Millis timeout);
 
 }  // namespace zabd::zabctl

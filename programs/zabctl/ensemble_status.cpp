@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -19,8 +20,23 @@ namespace asio = boost::asio;
 constexpr client::Millis kRecountPause{10};
 constexpr client::Millis kRecountTime{1'000};
 
+const std::string& dialled_name(const client::Host& host) { return host.address.empty() ? host.name : host.address; }
+
 bool is_at(const wire::EnsembleServer& member, const client::Host& host) {
-    return host == ops::client_host(member, true) || host == ops::client_host(member);
+    const client::Host dialled{dialled_name(host), host.port};
+    return dialled == ops::client_host(member, true) || dialled == ops::client_host(member);
+}
+
+/// A name may have an IPv4 and an IPv6 address for each server. Keeps the family in which more of them have answered.
+void keep_one_family(std::vector<ServerStatus>& servers) {
+    const auto is_v6 = [](const client::Host& host) { return host.address.contains(':'); };
+    std::map<std::pair<std::string, bool>, int> answers;  // by name and family
+    for (const auto& server : servers) answers[{server.host.name, is_v6(server.host)}] += server.probe.answer ? 1 : 0;
+    std::erase_if(servers, [&](const ServerStatus& server) {
+        const bool v6 = is_v6(server.host);
+        const auto other = answers.find({server.host.name, !v6});
+        return other != answers.end() && other->second + (v6 ? 1 : 0) > answers.at({server.host.name, v6});
+    });
 }
 
 /// Matches by server ID, else by client address. The host name alone is used only if the member has no known client
@@ -29,7 +45,8 @@ std::optional<ServerId> member_id(const ServerStatus& server, const wire::Ensemb
     if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
     std::vector<ServerId> fitting;
     for (const auto& [id, member] : members.servers) {
-        if (ops::client_host(member, true) ? is_at(member, server.host) : is_same_host(server.host.name, member.host))
+        if (ops::client_host(member, true) ? is_at(member, server.host)
+                                           : is_same_host(dialled_name(server.host), member.host))
             fitting.push_back(id);
     }
     return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
@@ -67,7 +84,10 @@ client::Millis status_timeout(const Context& context) {
 }
 
 asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context) {
-    return probe_hosts(context, parse_server(context.settings.server).hosts, ops::ServerKind::kUnknown);
+    auto hosts = co_await resolve_servers(context.settings.server, status_timeout(context));
+    auto servers = co_await probe_hosts(context, std::move(hosts), ops::ServerKind::kUnknown);
+    keep_one_family(servers);
+    co_return servers;
 }
 
 asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecord::* flag) {

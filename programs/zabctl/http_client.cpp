@@ -129,7 +129,7 @@ std::string authorization_for(const HttpEndpoint& endpoint, const std::optional<
 /// HTTP/1.0, so that the server closes the connection after its answer.
 std::string request_for(const HttpEndpoint& endpoint, const std::string& authorization, const std::string& target) {
     http::request<http::empty_body> request(http::string_to_verb(endpoint.method), endpoint.prefix + target, 10);
-    request.set(http::field::host, text_of(endpoint.host));
+    request.set(http::field::host, host_port_text(endpoint.host.name, endpoint.host.port));
     if (request.method() != http::verb::get) {
         request.content_length(0);
         request.set("X-Zabd-Request", "1");
@@ -261,11 +261,11 @@ HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
 }
 
 /// The servers of --server, beginning with the one that the shell is connected to.
-std::vector<client::Host> servers_to_ask(Context& context) {
-    auto hosts = parse_server(context.settings.server).hosts;
+asio::awaitable<std::vector<client::Host>> servers_to_ask(Context& context) {
+    auto hosts = co_await resolve_servers(context.settings.server, context.settings.timeout);
     if (const auto* connected = context.connected_client())
         std::ranges::stable_partition(hosts, [&](const auto& host) { return text_of(host) == connected->server(); });
-    return hosts;
+    co_return hosts;
 }
 
 /// nullopt: the server cannot be reached. Empty: it does not know the word, and has closed the connection.
@@ -294,7 +294,8 @@ HttpEndpoint advertised_endpoint(const Context& context, const client::Host& ser
                                   text_of(server)));
     }
     const auto port = parse_number<std::uint16_t>(fields["Port"]).value_or(kHttpPort);
-    HttpEndpoint endpoint{.host = {server.name, port}, .timeout = context.settings.timeout, .client_port = server.port};
+    HttpEndpoint endpoint{
+        .host = {server.name, port, server.address}, .timeout = context.settings.timeout, .client_port = server.port};
     const auto tls = context.client_options().tls;
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";
@@ -380,7 +381,7 @@ CLI::Option* http_option(CLI::App& app, std::string& given) {
 
 asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given, std::vector<client::Host> servers) {
     if (!given.empty()) co_return given_endpoint(context.settings, given);
-    if (servers.empty()) servers = servers_to_ask(context);
+    if (servers.empty()) servers = co_await servers_to_ask(context);
     if (servers.size() > 1) {
         const auto healthy = co_await first_healthy_endpoint(context, servers);
         if (healthy) co_return *healthy;

@@ -10,7 +10,7 @@ namespace zabd::zabctl {
 namespace {
 
 boost::asio::awaitable<std::optional<std::uint64_t>> tree_bytes_free(const Context& context, client::Client& client) {
-    const auto hosts = parse_server(context.settings.server).hosts;
+    const auto hosts = co_await resolve_servers(context.settings.server, context.settings.timeout);
     const auto connected = std::ranges::find(hosts, client.server(), client::text_of);
     const auto options = context.client_options();
     const auto probe = co_await ops::probe_health(connected == hosts.end() ? hosts.front() : *connected,

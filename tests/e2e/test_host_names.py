@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import json
 import os
 import shutil
 import socket
@@ -82,6 +83,18 @@ def test_a_lock_outlasts_a_name_that_seems_to_be_removed(name, tmp_path):
             server.restart()
             holder.communicate(timeout=SECONDS)
         assert holder.returncode == 0
+
+
+def test_zabctl_takes_each_address_of_a_name_for_a_server(name, tmp_path):
+    with harness.zabd(tmp_path / "server") as server:
+        port = server.port
+        servers = f"{name('zoo.test', '127.0.0.2', harness.HOST, '::1')}:{port}"
+        listed = json.loads(zabctl(servers, "status", "--json")[1].partition("\nzabctl:")[0])
+        assert {one["server"]: one["alive"] for one in listed} == {f"127.0.0.2:{port}": False, server.address: True}
+        assert zabctl(servers, "ls", "/")[0] == 0
+        server.stop()
+        said = zabctl(servers, "--timeout", "1s", "ls", "/")[1]
+        assert f"127.0.0.2:{port}: " in said and f"{server.address}: " in said
 
 
 @pytest.mark.parametrize("host, certified, indicated", [
