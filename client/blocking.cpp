@@ -1,6 +1,7 @@
 #include "client/blocking.hpp"
 
 #include "client/client_thread.hpp"
+#include "client/first_session.hpp"
 #include "client/watch.hpp"
 
 #include <chrono>
@@ -9,7 +10,7 @@ namespace zabd::client {
 
 BlockingClient::BlockingClient(std::string_view connection_string, const Options& options)
     : thread_(std::make_shared<ClientThread>(connection_string, options)) {
-    run(async().connected());
+    run(first_session(async(), options.wait_for_session));
 }
 
 // end() throws only when memory is exhausted, and then the process may end.
@@ -103,6 +104,7 @@ BlockingWatch::BlockingWatch(BlockingWatch&&) noexcept = default;
 BlockingWatch::~BlockingWatch() = default;
 
 std::optional<Event> BlockingWatch::next(Millis timeout) {
+    if (auto event = watch_.local().poll()) return event;
     return watch_.run(
         [timeout](Watch& watch) { return next_until(watch, std::chrono::steady_clock::now() + timeout); });
 }

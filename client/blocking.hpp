@@ -51,7 +51,7 @@ private:
 
 class BlockingClient {
 public:
-    /// Waits for the session, as Client::connected() does.
+    /// Waits for the session, as Client::connect() does.
     explicit BlockingClient(std::string_view connection_string, const Options& options = {});
     BlockingClient(const BlockingClient&) = delete;
     BlockingClient& operator=(const BlockingClient&) = delete;

@@ -3,6 +3,7 @@
 #include "client/completion.hpp"
 #include "client/composed.hpp"
 #include "client/engine.hpp"
+#include "client/first_session.hpp"
 #include "client/process.hpp"
 #include "client/typed_call.hpp"
 
@@ -61,7 +62,7 @@ Client::~Client() {  // NOLINT(bugprone-exception-escape)
 
 asio::awaitable<Client> Client::connect(std::string connection_string, Options options) {
     Client client(co_await asio::this_coro::executor, connection_string, options);
-    co_await client.connected();
+    co_await first_session(client, options.wait_for_session);
     co_return client;
 }
 
@@ -168,7 +169,11 @@ Session Handle::session() const {
 }
 SessionId Handle::session_id() const {
     const auto engine = in_this_process(engine_);
-    return engine ? engine->protocol().session().id : SessionId::kNone;
+    return engine ? engine->protocol().session_id() : SessionId::kNone;
+}
+Standing Handle::standing() const {
+    const auto engine = in_this_process(engine_);
+    return engine ? engine->standing() : Standing();
 }
 Millis Handle::operation_timeout() const {
     const auto engine = in_this_process(engine_);

@@ -76,6 +76,10 @@ struct Options {
     std::function<void(const Failure&)> on_background_error{};
     /// Connect to one of the nearest servers, by the round trip of TCP's handshake, in place of a random one.
     bool prefer_near = false;
+    /// False: Client::connect() and the constructor of BlockingClient return at once, unless a setting is invalid, and
+    /// the client connects when it can. on_background_error is told if it has no session after operation_timeout, and
+    /// if a server refuses its credentials.
+    bool wait_for_session = true;
 };
 
 }  // namespace zabd::client

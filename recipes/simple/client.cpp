@@ -28,7 +28,8 @@ client::Options inner_options(const Options& outer) {
                             .on_callback_error = outer.on_callback_error,
                             .default_acl = inner_acl(outer.default_acl),
                             .accept_older_state = outer.accept_older_state,
-                            .prefer_near = outer.prefer_near};
+                            .prefer_near = outer.prefer_near,
+                            .wait_for_session = outer.wait_for_session};
     if (outer.on_background_error)
         options.on_background_error = [handler = outer.on_background_error](const client::Failure& failure) {
             handler(outer_error(failure.code(), failure.what()));

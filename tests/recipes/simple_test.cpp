@@ -1,6 +1,8 @@
 // <zabd/zabd.hpp>. tests/e2e/test_simple_library.py has what needs the shared library.
 #include "tests/recipes/simple_support.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
+
 #include <array>
 #include <future>
 
@@ -43,6 +45,23 @@ TEST_CASE("simple: a mistake in the settings is reported without waiting", "[sim
     SECTION("a missing authority") { options.tls = Tls{.ca = "/none.pem"}; }
     SECTION("no user") { options.sasl.emplace(); }
     CHECK(refusal_of([&] { return Client(site.connection_string(), options); }) == Errc::kBadArguments);
+}
+
+TEST_CASE("simple: a client that does not wait for its session reports a server that is down", "[simple]") {
+    namespace asio = boost::asio;
+    asio::io_context idle;
+    asio::ip::tcp::acceptor closed(idle, asio::ip::tcp::v4());
+    closed.bind({asio::ip::address_v4::loopback(), 0});
+    const auto address = "127.0.0.1:" + std::to_string(closed.local_endpoint().port());
+    Heard heard;
+    const Options options{.operation_timeout = 20ms,
+                          .on_background_error = [&](const Error& error) { heard.add(error.what()); },
+                          .wait_for_session = false};
+    Client client(address, options);
+    CHECK(client.state() == State::kSuspended);
+    CHECK(heard.await(1).at(0).starts_with("no session with " + address));
+    CHECK(refusal_of([&] { client.sync(); }) == Errc::kNotSent);
+    CHECK(refusal_of([&] { return Client("db1:99999", options); }) == Errc::kBadArguments);
 }
 
 TEST_CASE("simple: the longest time is no time that has passed", "[simple]") {
