@@ -36,11 +36,10 @@ std::optional<Held> held_by(const std::shared_ptr<client::ClientThread>& thread,
 BlockingGrant::BlockingGrant(std::shared_ptr<client::ClientThread> thread, Grant grant)
     : token_(grant.token()), path_(grant.path()), grant_(std::move(thread), std::move(grant)) {}
 
-GrantState BlockingGrant::state() const {
-    return unless_closed(GrantState::kLost, [this] { return grant_.run([](Grant& grant) { return grant.state(); }); });
-}
+GrantState BlockingGrant::state() const { return grant_.thread()->gone() ? GrantState::kLost : grant_.value().state(); }
 
 GrantState BlockingGrant::changed(GrantState seen, Millis limit) const {
+    if (const auto now = state(); now != seen || limit <= Millis(0)) return now;
     return unless_closed(GrantState::kLost, [&] {
         const auto changed = grant_.run([seen, limit](Grant& grant) { return within(limit, grant.changed(seen)); });
         return changed.value_or(seen);
@@ -48,8 +47,7 @@ GrantState BlockingGrant::changed(GrantState seen, Millis limit) const {
 }
 
 bool BlockingGrant::revocation_requested() const {
-    return unless_closed(false,
-                         [this] { return grant_.run([](Grant& grant) { return grant.revocation_requested(); }); });
+    return !grant_.thread()->gone() && grant_.value().revocation_requested();
 }
 
 void BlockingGrant::set_identifier(std::string identifier) {
@@ -61,7 +59,7 @@ void BlockingGrant::release() {
 }
 
 bool BlockingGrant::release(Millis limit) {
-    return grant_.run([limit](Grant& grant) { return within(limit, grant.release()); });
+    return grant_.thread()->run_for(limit, grant_.local().release());  // which may outlive the grant
 }
 
 // --- BlockingLock ----------------------------------------------------------------------------------------------------
@@ -147,19 +145,14 @@ void BlockingTreeCache::ready() {
     cache_.run([](TreeCache& cache) { return cache.ready(); });
 }
 
-bool BlockingTreeCache::fresh() const {
-    return unless_closed(false, [this] { return cache_.run([](TreeCache& cache) { return cache.fresh(); }); });
-}
+bool BlockingTreeCache::fresh() const { return !cache_.thread()->gone() && cache_.value().fresh(); }
 
 std::optional<client::NodeData> BlockingTreeCache::find(std::string_view path) const {
-    return cache_.run([path](TreeCache& cache) {
-        const auto* node = cache.find(path);
-        return node == nullptr ? std::nullopt : std::optional(*node);
-    });
+    return cache_.local().copy_of(path);
 }
 
 std::vector<std::string> BlockingTreeCache::children(std::string_view path) const {
-    return cache_.run([path](TreeCache& cache) { return cache.children(path); });
+    return cache_.local().children(path);
 }
 
 std::optional<TreeEvent> BlockingTreeCache::next(Millis limit) {

@@ -7,7 +7,8 @@
 //
 // Each class works like the recipe of the same name: lock.hpp, leader_latch.hpp, queue.hpp, tree_cache.hpp.
 //
-// Threads   Thread-safe: any number of threads may use one object at the same time.
+// Threads   Thread-safe: any number of threads may use one object at the same time. The state of a grant and lookups in a
+//           cache do not wait for the client's thread.
 // Use       All objects may outlive the client. They then fail with kClosed, and grants are lost.
 #pragma once
 

@@ -20,6 +20,12 @@ asio::awaitable<GrantState> state_after(std::shared_ptr<GrantMonitor> monitor, G
     co_return monitor->state();
 }
 
+asio::awaitable<void> release_of(std::shared_ptr<GrantMonitor> monitor) {
+    if (monitor == nullptr) co_return;
+    monitor->settle_loss();
+    co_await monitor->node().remove(monitor->end());
+}
+
 }  // namespace
 
 const char* name_of(GrantState state) {
@@ -85,10 +91,6 @@ asio::awaitable<bool> Grant::revocation() const {
     co_return monitor->state() != GrantState::kLost;
 }
 
-asio::awaitable<void> Grant::release() {
-    const auto monitor = monitor_;
-    if (monitor == nullptr) co_return;
-    co_await monitor->node().remove(monitor->end());
-}
+asio::awaitable<void> Grant::release() { return release_of(monitor_); }
 
 }  // namespace zabd::recipes

@@ -17,7 +17,8 @@
 // Use       A grant is released by release(), or in the background when the grant is destroyed or overwritten. Only its
 //           own node is deleted.
 //           A grant is lost when its client is closed. It can be moved, but not copied.
-// Threads   Not thread-safe: use it on its client's executor, or use a BlockingGrant (blocking.hpp).
+// Threads   Use it on its client's executor, or use a BlockingGrant (blocking.hpp). Only state(), held(), perhaps_held()
+//           and revocation_requested() are thread-safe. They do not wait for the executor, which may be stuck.
 #pragma once
 
 #include "client/client.hpp"

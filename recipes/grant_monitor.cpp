@@ -2,8 +2,7 @@
 
 #include "recipes/waiting.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
+#include <boost/asio/dispatch.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -29,22 +28,24 @@ constexpr client::Millis kFirstReadDelay{10};
 GrantMonitor::GrantMonitor(const client::Handle& client, OwnNode node)
     : client_(client),
       node_(std::move(node)),
-      watch_(client.make_watch()),
-      tick_(client.get_executor()),
-      changed_(client.get_executor(), Clock::time_point::max()) {}
+      session_(node_.session()),
+      executor_(client.get_executor()),
+      tick_(executor_),
+      changed_(executor_, Clock::time_point::max()) {}
 
 void GrantMonitor::start() {
     client_.add_grants(1);
-    const auto loop = [self = shared_from_this()] { return self->handle_events(); };
-    asio::co_spawn(changed_.get_executor(), loop, asio::detached);
-    if (client_.state() != State::kConnected) return set_uncertain();
+    const auto standing = client_.standing();
+    if (standing.state != State::kConnected) return begin_following();
+    confirmed_on_ = standing.connection;
     tick_.expires_after(kFirstReadDelay);
     tick_.async_wait([self = shared_from_this()](const error_code& error) {
-        if (!error && !self->ended_) self->read_node();
+        if (!error && !self->ended_) self->begin_following();
     });
 }
 
 client::Watch GrantMonitor::end() {
+    lost_ = true;
     if (!std::exchange(ended_, true)) client_.add_grants(-1);
     tick_.cancel();
     changed_.cancel();
@@ -52,22 +53,42 @@ client::Watch GrantMonitor::end() {
 }
 
 GrantState GrantMonitor::state() {
-    if (ended_) return GrantState::kLost;
-    if (client_.session_id() != node_.session() || Clock::now() >= client_.session_deadline()) {
-        set_lost();
+    if (lost_) return GrantState::kLost;
+    const auto now = Clock::now();  // first, so that a pause of this thread cannot make the deadline look past
+    const auto standing = client_.standing();
+    const bool client_ended = standing.state == State::kClosed || standing.state == State::kAuthFailed;
+    if (client_ended || standing.session != session_ || now >= standing.deadline) {
+        if (!lost_.exchange(true)) asio::dispatch(executor_, [self = shared_from_this()] { self->settle_loss(); });
         return GrantState::kLost;
     }
-    return confirmed_ && client_.state() == State::kConnected ? GrantState::kHeld : GrantState::kUncertain;
+    const bool confirmed = standing.state == State::kConnected && standing.connection == confirmed_on_;
+    return confirmed ? GrantState::kHeld : GrantState::kUncertain;
+}
+
+void GrantMonitor::settle_loss() {
+    if (lost_ && !ended_) set_lost();
 }
 
 asio::awaitable<void> GrantMonitor::changed() { co_await changed_.async_wait(as_value); }
 
-asio::awaitable<void> GrantMonitor::handle_events() {
-    while (!ended_) {
-        const auto [error, event] = co_await watch_.next(as_value);
-        if (ended_) co_return;
-        error ? set_lost() : handle_event(event);
+void GrantMonitor::begin_following() {
+    try {
+        watch_ = client_.make_watch();
+    } catch (const boost::system::system_error&) {
+        return set_lost();  // the client is destroyed
     }
+    await_event();
+    const auto current = state();
+    if (current == GrantState::kLost) return;
+    if (current == GrantState::kUncertain) set_uncertain();
+    if (client_.state() == State::kConnected) read_node();
+}
+
+void GrantMonitor::await_event() {
+    watch_.next([self = shared_from_this()](const error_code& error, const Event& event) {
+        if (!self->ended_) error ? self->set_lost() : self->handle_event(event);
+        if (!self->ended_) self->await_event();
+    });
 }
 
 void GrantMonitor::handle_event(const Event& event) {
@@ -81,28 +102,31 @@ void GrantMonitor::handle_event(const Event& event) {
 void GrantMonitor::read_node() {
     read_again_ = std::exchange(reading_, true);
     if (read_again_) return;
-    const client::ReadOptions options{.watch = &watch_, .linearizable = !confirmed_};
-    client_.get(node_.path(), options, [self = shared_from_this()](const error_code& error, const auto& node) {
-        self->reading_ = false;
-        if (!self->ended_) self->handle_node(error, node);
-    });
+    // If a later connection answers, its event causes another read.
+    const auto connection = client_.standing().connection;
+    const client::ReadOptions options{.watch = &watch_, .linearizable = connection != confirmed_on_};
+    client_.get(node_.path(), options,
+                [self = shared_from_this(), connection](const error_code& error, const auto& node) {
+                    self->reading_ = false;
+                    if (!self->ended_) self->handle_node(error, node, connection);
+                });
     if (node_.twin().empty()) return;
     client_.get(node_.twin(), {.watch = &watch_}, [self = shared_from_this()](const error_code& error, const auto&) {
         if (!self->ended_ && error == Errc::kNoNode) self->set_lost();
     });
 }
 
-void GrantMonitor::handle_node(const error_code& error, const client::NodeData& node) {
+void GrantMonitor::handle_node(const error_code& error, const client::NodeData& node, std::uint64_t connection) {
     if (error == Errc::kNoNode) return set_lost();
     if (error && error != Errc::kNoAuth) return set_uncertain();  // kNoAuth: the node exists, but cannot be read
-    confirmed_ = true;
-    revocation_requested_ = revocation_requested_ || node.data == kRevocation;
+    confirmed_on_ = connection;
+    if (node.data == kRevocation) revocation_requested_ = true;
     changed_.cancel();
     if (read_again_) read_node();
 }
 
 void GrantMonitor::set_uncertain() {
-    confirmed_ = false;
+    confirmed_on_ = 0;
     tick_.expires_at(std::min(Clock::now() + kCheckInterval, client_.session_deadline()));
     tick_.async_wait([self = shared_from_this()](const error_code& error) {
         if (!error && !self->ended_) self->check_again();
@@ -111,7 +135,7 @@ void GrantMonitor::set_uncertain() {
 }
 
 void GrantMonitor::check_again() {
-    if (state() == GrantState::kLost || confirmed_) return;
+    if (state() != GrantState::kUncertain) return;
     if (client_.state() == State::kConnected) read_node();
     set_uncertain();
 }

@@ -9,12 +9,16 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <pthread.h>
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
+#include <shared_mutex>
 #include <utility>
 
 namespace zabd::recipes {
@@ -30,6 +34,31 @@ namespace {
 
 constexpr std::size_t kNodesPerRead = 32;  // nodes; a node has at most 1 MB, so the reply stays below reply_bytes_max
 constexpr std::uint64_t kRoundsToSettle = 4;  // two cover all earlier events; the others wait for a quiet moment
+
+/// A std::shared_mutex prefers readers. A few busy ones would keep the client's thread waiting until its session expires.
+class WriterFirstMutex {
+public:
+    WriterFirstMutex() {
+        pthread_rwlockattr_t attributes;
+        ::pthread_rwlockattr_init(&attributes);
+#ifdef __GLIBC__
+        ::pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+#endif
+        ::pthread_rwlock_init(&lock_, &attributes);
+        ::pthread_rwlockattr_destroy(&attributes);
+    }
+    WriterFirstMutex(const WriterFirstMutex&) = delete;
+    WriterFirstMutex& operator=(const WriterFirstMutex&) = delete;
+    ~WriterFirstMutex() { ::pthread_rwlock_destroy(&lock_); }
+
+    void lock() { ::pthread_rwlock_wrlock(&lock_); }
+    void unlock() { ::pthread_rwlock_unlock(&lock_); }
+    void lock_shared() { ::pthread_rwlock_rdlock(&lock_); }
+    void unlock_shared() { ::pthread_rwlock_unlock(&lock_); }
+
+private:
+    pthread_rwlock_t lock_{};
+};
 
 TreeEvent event_of(TreeChange change) {
     switch (change.type) {
@@ -65,9 +94,19 @@ public:
     asio::awaitable<void> settled();
     void clear_events() { events_.clear(); }
 
-    [[nodiscard]] bool fresh() const { return fresh_; }
     [[nodiscard]] const TreeMirror& mirror() const { return mirror_; }
-    [[nodiscard]] error_code failure() const { return failure_ ? failure_->code() : error_code(); }
+
+    // For any thread:
+    [[nodiscard]] std::shared_lock<WriterFirstMutex> lock_mirror() const { return std::shared_lock(mirror_mutex_); }
+    [[nodiscard]] bool fresh() const {
+        const auto state = client_.state();
+        return fresh_ && (state == State::kConnected || state == State::kConnectedReadOnly);
+    }
+    [[nodiscard]] error_code failure() const { return failed_ ? failure_->code() : error_code(); }
+    void throw_if_stopped() const {
+        if (failed_) throw client::Failure(*failure_);
+        if (client_.state() == State::kClosed) fail(Errc::kClosed, path_);
+    }
 
 private:
     enum class Depth : std::uint8_t { kNode, kAllBelow };
@@ -102,16 +141,18 @@ private:
     Signal changed_;            // notified when one of the members below changes
     asio::steady_timer pause_;  // between attempts
     TreeMirror mirror_;
-    Paths to_read_;              // in this round
-    Paths changed_since_;        // for the next round, so that busy nodes do not starve the others
-    std::uint64_t rounds_ = 0;   // finished so far
-    bool idle_ = false;          // nothing is left to read
+    mutable WriterFirstMutex mirror_mutex_;  // for changes of mirror_, and for reads by other threads
+    Paths to_read_;                          // in this round
+    Paths changed_since_;                    // for the next round, so that busy nodes do not starve the others
+    std::uint64_t rounds_ = 0;               // finished so far
+    bool idle_ = false;                      // nothing is left to read
     std::uint64_t reloads_ = 0;  // number of reloads so far; replies to requests from before a reload are ignored
     std::deque<TreeEvent> events_;
     bool connected_ = false;
-    bool fresh_ = false;
+    std::atomic<bool> fresh_ = false;
     bool stopping_ = false;
     std::optional<client::Failure> failure_;
+    std::atomic<bool> failed_ = false;  // failure_ is set, and no longer changes
 };
 
 // --- called by TreeCache ---
@@ -165,6 +206,7 @@ asio::awaitable<void> TreeCache::Loader::load() {
             if (options_.strict || !is_retryable(failure.code())) failure_.emplace(failure.code(), failure.what());
         }
         set_fresh(false);
+        failed_ = failure_.has_value();
         if (failure_) co_return changed_.notify();
         pause_.expires_after(backoff.next());
         co_await pause_.async_wait(as_value);
@@ -209,6 +251,7 @@ asio::awaitable<void> TreeCache::Loader::read_some() {
 }
 
 void TreeCache::Loader::handle_replies(const Paths& asked, std::vector<client::MultiReadResult> answers) {
+    const std::scoped_lock lock(mirror_mutex_);
     auto answer = answers.begin();
     for (const auto& [path, depth] : asked) {
         auto& node = *answer++;
@@ -261,7 +304,7 @@ void TreeCache::Loader::handle_event(const Event& event) {
 }
 
 void TreeCache::Loader::set_fresh(bool fresh) {
-    if (std::exchange(fresh_, fresh) != fresh) add_event({fresh ? TreeEvent::Type::kFresh : TreeEvent::Type::kStale});
+    if (fresh_.exchange(fresh) != fresh) add_event({fresh ? TreeEvent::Type::kFresh : TreeEvent::Type::kStale});
 }
 
 void TreeCache::Loader::add_event(TreeEvent event) {
@@ -301,7 +344,16 @@ void TreeCache::clear_events() { loader_->clear_events(); }
 asio::awaitable<void> TreeCache::settled() { return loader_->settled(); }
 bool TreeCache::fresh() const { return loader_->fresh(); }
 const client::NodeData* TreeCache::find(std::string_view path) const { return loader_->mirror().find(path); }
-std::vector<std::string> TreeCache::children(std::string_view path) const { return loader_->mirror().children(path); }
+std::optional<client::NodeData> TreeCache::copy_of(std::string_view path) const {
+    const auto lock = loader_->lock_mirror();
+    const auto* node = find(path);
+    return node ? std::optional(*node) : std::nullopt;
+}
+std::vector<std::string> TreeCache::children(std::string_view path) const {
+    const auto lock = loader_->lock_mirror();
+    return loader_->mirror().children(path);
+}
+void TreeCache::throw_if_stopped() const { loader_->throw_if_stopped(); }
 std::size_t TreeCache::size() const { return loader_->mirror().size(); }
 error_code TreeCache::failure() const { return loader_->failure(); }
 void TreeCache::close() { loader_->stop(); }

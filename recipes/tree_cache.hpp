@@ -18,6 +18,7 @@
 //           and next() throw that error. Nodes that this client has no permission to read are missing in the copy.
 // Use       It works in the background on the client's executor, from its construction until close() or its
 //           destruction. If it outlives the client, it stops with kClosed.
+// Threads   the client's executor. Any thread may call fresh(), copy_of(), children(), failure() and throw_if_stopped().
 //
 // - While the connection is down, the watch misses events. fresh() is then false, and there is a kStale event. After
 //   the reconnection the whole tree is read again, and the changes go into the stream. Then fresh() is true again, and
@@ -33,6 +34,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -76,12 +78,15 @@ public:
     [[nodiscard]] bool fresh() const;
     /// nullptr: no such node. The pointer is valid until the next co_await.
     [[nodiscard]] const client::NodeData* find(std::string_view path) const;
+    [[nodiscard]] std::optional<client::NodeData> copy_of(std::string_view path) const;
     /// The names of the children, sorted.
     [[nodiscard]] std::vector<std::string> children(std::string_view path) const;
     [[nodiscard]] std::size_t size() const;
 
     /// The error that has stopped the cache; no error while it works.
     [[nodiscard]] boost::system::error_code failure() const;
+    /// Throws failure() with its text, or kClosed if the client is closed.
+    void throw_if_stopped() const;
     void close();
 
 private:

@@ -45,7 +45,11 @@ public:
         if (!call([&](Recipe& recipe) { return recipes::within(origin_.operation_timeout, work(recipe)); }))
             throw unconfirmed(origin_, what);
     }
-    /// For code that runs on the client's thread.
+    /// For the recipe's thread-safe members. Throws kClosed where call() would.
+    [[nodiscard]] const Recipe& local() const {
+        return *translated([&] { return &recipe_.local(); });
+    }
+    /// For code that runs on the client's thread, and for thread-safe members unless that thread is gone.
     [[nodiscard]] Recipe& recipe() const { return recipe_.value(); }
     [[nodiscard]] const Origin& origin() const { return origin_; }
 

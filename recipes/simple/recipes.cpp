@@ -34,6 +34,12 @@ std::optional<Grant> acquire_from(const Owned<Recipe>& recipe, const Cancellatio
     return grant ? std::optional(Access::grant(recipe.origin(), *std::move(grant))) : std::nullopt;
 }
 
+/// Without a Cancellation, no request has to be made cancellable.
+template <class Recipe>
+Grant acquire_from(const Owned<Recipe>& recipe) {
+    return Access::grant(recipe.origin(), recipe.call(&Recipe::acquire));
+}
+
 }  // namespace
 
 // --- Grant -----------------------------------------------------------------------------------------------------------
@@ -108,7 +114,7 @@ Lock::Lock(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Lock::Lock(const Client& client, std::string path, const LockOptions& options)
     : Lock(Access::lock(client, std::move(path), options, recipes::Purpose::kLock)) {}
 
-Grant Lock::acquire() { return *acquire_from(*impl_, {}, {}); }
+Grant Lock::acquire() { return acquire_from(*impl_); }
 
 std::optional<Grant> Lock::acquire(Millis limit) { return acquire_from(*impl_, {}, limit); }
 
@@ -154,7 +160,7 @@ Semaphore::Semaphore(const Client& client, const std::string& path, std::size_t 
     impl_ = std::make_shared<Impl>(client, path, leases_max, inner_lock_options(options));
 }
 
-Grant Semaphore::acquire() { return *acquire_from(*impl_, {}, {}); }
+Grant Semaphore::acquire() { return acquire_from(*impl_); }
 
 std::optional<Grant> Semaphore::acquire(Millis limit) { return acquire_from(*impl_, {}, limit); }
 
@@ -191,11 +197,11 @@ struct DoubleBarrier::Impl : Owned<recipes::DoubleBarrier> {
         using Recipe = recipes::DoubleBarrier;
         const std::unique_lock alone(passing, std::try_to_lock);
         if (!alone) throw Error(Errc::kBadArguments, "another thread is entering or leaving as this member");
-        if (call(&Recipe::inside) == enters)
+        if (local().inside() == enters)  // it changes only during calls, which `passing` excludes
             throw Error(Errc::kBadArguments, enters ? "the member is inside already" : "the member is not inside");
         if (enters) return wait<bool>(cancellation, &Recipe::enter_for, clamped(limit));
         if (wait<bool>(cancellation, &Recipe::leave_for, clamped(limit))) return true;
-        return call(&Recipe::inside) && call(&Recipe::leave_for, Millis(0));  // it was cancelled before it began
+        return local().inside() && call(&Recipe::leave_for, Millis(0));  // it was cancelled before it began
     }
 
     std::mutex passing;

@@ -41,13 +41,11 @@ private:
 // --- TreeCache -------------------------------------------------------------------------------------------------------
 
 struct TreeCache::Impl {
-    /// Calls `look` with the cache, unless that has stopped.
-    [[nodiscard]] auto look_up(auto look) const {
-        const auto checked = [&](SharedCache& shared) -> boost::asio::awaitable<decltype(look(*shared.cache))> {
-            if (shared.cache->failure()) co_await shared.cache->ready();  // throws it
-            co_return look(*shared.cache);
-        };
-        return owned.call(std::ref(checked));
+    /// For lookups on the caller's thread. Throws if the cache has stopped.
+    [[nodiscard]] const recipes::TreeCache& running() const {
+        const auto& cache = *owned.local().cache;
+        translated([&] { cache.throw_if_stopped(); });
+        return cache;
     }
 
     Owned<SharedCache> owned;
@@ -64,20 +62,13 @@ TreeCache::TreeCache(const Client& client, const std::string& path, const TreeCa
 }
 
 std::optional<Node> TreeCache::find(std::string_view path) const {
-    return impl_->look_up([path](const recipes::TreeCache& cache) {
-        const auto* node = cache.find(path);
-        return node ? std::optional(outer_node(*node)) : std::nullopt;
-    });
+    auto node = impl_->running().copy_of(path);
+    return node ? std::optional(outer_node(*std::move(node))) : std::nullopt;
 }
 
-std::vector<std::string> TreeCache::children(std::string_view path) const {
-    return impl_->look_up([path](const recipes::TreeCache& cache) { return cache.children(path); });
-}
+std::vector<std::string> TreeCache::children(std::string_view path) const { return impl_->running().children(path); }
 
-bool TreeCache::fresh() const {
-    return unless_closed(
-        false, [this] { return impl_->owned.call([](SharedCache& shared) { return shared.cache->fresh(); }); });
-}
+bool TreeCache::fresh() const { return !impl_->owned.origin().thread->gone() && impl_->owned.recipe().cache->fresh(); }
 
 void TreeCache::sync() {
     impl_->owned.complete("load " + impl_->path, [this](SharedCache& shared) -> boost::asio::awaitable<void> {
