@@ -15,8 +15,18 @@ zabd_bench_program(zabd-bench main.cpp)
 zabd_bench_program(zabd-bench-echo echo.cpp)
 zabd_bench_program(zabd-bench-disk disk.cpp)
 
-add_executable(zabd-bench-locks locks.cpp)
-target_link_libraries(zabd-bench-locks PRIVATE zabd_simple)
+# The usual stage counts with these two what the recipes cost.
+foreach(driver simple asio)
+    add_executable(zabd-bench-recipes-${driver} recipe_drivers/${driver}.cpp)
+    target_link_libraries(zabd-bench-recipes-${driver} PRIVATE zabd_simple)
+    zabd_optimize(zabd-bench-recipes-${driver} COLD)
+    set_target_properties(zabd-bench-recipes-${driver} PROPERTIES EXCLUDE_FROM_ALL OFF)
+    add_dependencies(e2e-tests zabd-bench-recipes-${driver})
+endforeach()
+add_test(NAME e2e/recipe_costs COMMAND ${zabd_pytest} -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_recipe_costs.py
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(e2e/recipe_costs PROPERTIES LABELS e2e TIMEOUT 900 ENVIRONMENT
+    "${zabd_pytest_environment};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e")
 
 add_executable(zabd-bench-instructions instructions.cpp)
 find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
@@ -41,4 +51,7 @@ if(ZOOKEEPER_LIBRARY)
     target_compile_definitions(zabd-bench-client PRIVATE THREADED)
     target_link_libraries(zabd-bench-client PRIVATE
         zabd_client CLI11::CLI11 nlohmann_json::nlohmann_json ${ZOOKEEPER_LIBRARY})
+    add_executable(zabd-bench-recipes-apache recipe_drivers/apache.cpp)
+    target_compile_definitions(zabd-bench-recipes-apache PRIVATE THREADED)
+    target_link_libraries(zabd-bench-recipes-apache PRIVATE zabd_options ${ZOOKEEPER_LIBRARY})
 endif()

@@ -2,7 +2,7 @@
 """What a program's client library costs it: ours beside ZooKeeper's C library, on one server, in turns.
 
 One program thread keeps a number of requests in flight through one session; what is told is the operations that it gets
-done in a second, and the program's own CPU time for each. A second table has the figures of lock_figures.py.
+done in a second, and the program's own CPU time for each.
 
     scripts/bench clients --rounds 3
 """
@@ -19,7 +19,6 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "e2e"))
 
 import contestants  # noqa: E402
-import lock_figures  # noqa: E402
 
 LIBRARIES = ("zabd", "libzookeeper-mt")
 OPERATIONS = ("get", "set")
@@ -52,13 +51,11 @@ def main():
                     figures.append(measure(programs.client, server, library, operation, arguments.seconds, arguments.in_flight))
         finally:
             server.kill()
-        locks = lock_figures.table(programs, pathlib.Path(directory), arguments.rounds, arguments.seconds)
 
     print("| operation | library | operations / s | CPU us / operation |\n| --- | --- | --- | --- |")
     for (operation, library), figures in runs.items():
         rate, cost = (statistics.median(run[name] for run in figures) for name in ("per_second", "cpu_us_per_operation"))
         print(f"| {operation} | {library} | {rate:,.0f} | {cost:.2f} |")
-    print(f"\n{locks}")
 
 
 if __name__ == "__main__":

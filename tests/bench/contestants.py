@@ -4,6 +4,7 @@ Both servers run with the settings that they have by themselves, except: they li
 words, and let one address have any number of connections. Both sync before they answer.
 """
 
+import ctypes
 import dataclasses
 import json
 import os
@@ -24,6 +25,7 @@ QUIET_SHARE = 0.03  # of one processor: what an idle JVM uses is below
 
 _TIMES = {**DEFAULT_TIMES, "maxSessionTimeout": 40000}  # those of ZooKeeper's sample
 _SETTINGS = {"maxClientCnxns": 0, "4lw.commands.whitelist": "*", "admin.enableServer": "false"}
+_libc = ctypes.CDLL(None)
 
 
 class RunFailed(Exception):
@@ -36,11 +38,11 @@ class Programs:
     def __init__(self, build):
         build = pathlib.Path(build)
         self.zabd = build / "zabd" / "zabd"
+        self.zabctl = build / "zabctl" / "zabctl"
         self.bench = build / "tests" / "bench" / "zabd-bench"
         self.echo = build / "tests" / "bench" / "zabd-bench-echo"
         self.disk = build / "tests" / "bench" / "zabd-bench-disk"
         self.client = build / "tests" / "bench" / "zabd-bench-client"
-        self.locks = build / "tests" / "bench" / "zabd-bench-locks"
 
     def generate(self, server, workload, **options):
         """One run of the generator on a running server: its JSON as a dict. `in_flight=4` becomes `--in-flight 4`."""
@@ -165,13 +167,15 @@ def await_quiet(server):
 
 
 def cpu_seconds(pid):
-    """Processor time of the process so far, in the resolution of the kernel's ticks; of several, named "1,2,3", the sum."""
+    """Processor time of the process so far; of several, named "1,2,3", the sum."""
     return sum(_cpu_seconds_of(one) for one in str(pid).split(","))
 
 
 def _cpu_seconds_of(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    clock = ctypes.c_int()
+    if error := _libc.clock_getcpuclockid(int(pid), ctypes.byref(clock)):
+        raise OSError(error, f"process {pid}: {os.strerror(error)}")
+    return time.clock_gettime(clock.value)
 
 
 def _stolen_seconds() -> float:

@@ -32,6 +32,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 import admin  # noqa: E402
+import contestants  # noqa: E402
 import harness  # noqa: E402
 import releases  # noqa: E402
 import wire  # noqa: E402
@@ -47,8 +48,7 @@ Members = dict[int, int]            # the pid for each HTTP port
 
 
 def cpu_seconds_of(*pids: int) -> float:
-    return sum(int(task.read_text().split()[0])
-               for pid in pids for task in pathlib.Path(f"/proc/{pid}").glob("task/*/schedstat")) / 1e9
+    return float(sum(map(contestants.cpu_seconds, pids)))
 
 
 class Contestant(abc.ABC):

@@ -11,11 +11,12 @@ import contestants
 import degraded
 import degraded_stage
 import earlier
-import lock_figures
 import neighbour_rows
 import neighbour_stage
 import neighbours
 import production_rows
+import recipe_costs
+import recipe_rows
 import results
 import rows
 import timings
@@ -50,9 +51,28 @@ def test_a_workload_runs_without_errors(programs, zabd, workload):
     assert run["server_cpu_seconds"] > 0
 
 
-def test_a_lock_is_handed_over_and_a_leader_has_a_successor(programs, zabd):
-    assert lock_figures.hand_overs([programs.locks], zabd, warm_up=0, seconds=0.3) > 0
-    assert len(lock_figures.successions([programs.locks], zabd, count=1)) == 1
+@pytest.mark.parametrize("client", [client for client in recipe_rows.RECIPES_OF if client != "etcd"])
+def test_a_client_runs_each_of_its_recipes(client, tmp_path, capsys):
+    names = {row.load.recipe: name for name, row in recipe_rows.ROWS.items()}
+    chosen = [names[recipe] for recipe in recipe_rows.RECIPES_OF[client]]
+    assert recipe_costs.main(["--quick", "--seconds", "0.01", "--jvm-seconds", "0.01", "--data", str(tmp_path),
+                              "--build", os.environ["ZABD_BUILD"], "--clients", client, "--rows", ",".join(chosen)]) == 0
+    lines = [line for line in capsys.readouterr().out.splitlines() if f" | {client} | " in line]
+    assert [line.count(" | ") for line in lines] == [1 + len(recipe_costs.COLUMNS)] * len(chosen), lines
+
+
+def test_the_recipes_are_held_against_the_best_peer_and_the_smaller_size():
+    def costs(client_us, transactions=2):
+        return {"client_us": client_us, "server_us": 10, "requests": 3, "transactions": transactions, "per_second": 1}
+
+    few, many = (recipe_costs.title_of("lock", size) for size in (10, 1000))
+    table = {few: {"zabd.hpp": costs(60), "asio": costs(50), "curator": costs(900), "apache-c": costs(100)},
+             many: {"zabd.hpp": costs(90), "asio": costs(50, transactions=4), "curator": costs(900), "apache-c": {}}}
+    assert [line for line in recipe_costs.findings(table) if line.startswith("- ")] == [
+        f"- {many}, asio: transactions 2.0 x",
+        f"- {few}, zabd.hpp: client µs 0.60 x",
+        "- lock, zabd.hpp: client µs 1.50 x, server µs 1.00 x",
+        "- lock, asio: client µs 1.00 x, server µs 1.00 x"]
 
 
 @pytest.mark.timed

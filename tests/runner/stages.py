@@ -27,7 +27,7 @@ FOLDERS = {
     "tests/sim/": "usual sweeps",
     "tests/client/ tests/recipes/ tests/vectors/": "usual features zookeeper asan",
     "tests/fuzz/": "asan",
-    "tests/bench/ scripts/bench": "instructions zookeeper",
+    "tests/bench/ scripts/bench": "usual instructions zookeeper",
     "tests/releases/": "usual previous-release library",
     "tests/runner/ scripts/test .ci/": "usual",
     ".clang- scripts/format scripts/lint scripts/tidy": "lint",
