@@ -184,6 +184,14 @@ std::vector<std::string_view> ContenderQueue::owners_of(std::string_view twin) c
     return names;
 }
 
+std::vector<std::string_view> ContenderQueue::misnumbered_after(std::string_view twin) const {
+    std::vector<std::string_view> names;
+    for (const auto owner : owners_of(twin))
+        if (const auto next = all_.upper_bound(&*contenders_.find(owner)); next != all_.end() && better_twin(**next))
+            names.emplace_back((*next)->name);
+    return names;
+}
+
 std::vector<Contender> ContenderQueue::contenders() const {
     std::vector<Contender> ordered;
     ordered.reserve(contenders_.size());

@@ -71,6 +71,8 @@ public:
     [[nodiscard]] bool mixes_blind_dialects() const { return of_kazoo_ != 0 && hidden_from_kazoo_ != 0; }
     /// The contenders that this twin belongs to.
     [[nodiscard]] std::vector<std::string_view> owners_of(std::string_view twin) const;
+    /// The contenders right after those, if this twin gives them a Place::better_twin.
+    [[nodiscard]] std::vector<std::string_view> misnumbered_after(std::string_view twin) const;
     /// In order, and the leases last.
     [[nodiscard]] std::vector<Contender> contenders() const;
     [[nodiscard]] bool empty() const { return contenders_.empty(); }

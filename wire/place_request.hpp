@@ -1,5 +1,6 @@
 // zabd's extension of getChildren2, by which a contender learns its place in a queue (contender_queue.hpp), and waits
-// until no earlier node blocks it. It needs READ on the queue's path, like the listing that it replaces.
+// until no earlier node blocks it. Like the listing and the watch that it replaces, it needs READ on the queue's path, and
+// for a wait also on Place::blocker.
 //
 // Format    After the request's own fields: a PlaceRequest, and kPlaceMark. The reply is a PlaceReply.
 // Rules     If the reply says `waits`, the connection has a watch of the contender's path, which fires once with one of

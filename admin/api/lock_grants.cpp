@@ -84,7 +84,8 @@ public:
         }
         co_await attach();
         co_await claim_->leave(*owner_);
-        co_return error_reply(403, "NoAuth", path_ + ": the caller may not read the queue");
+        co_return error_reply(403, "NoAuth",
+                              path_ + ": the caller may not read the queue, or the contender before its own");
     }
 
 private:

@@ -163,8 +163,13 @@ asio::awaitable<bool> LockClaim::withdraw(client::Handle client, wire::Place pla
 
 asio::awaitable<void> LockClaim::leave(client::Handle owner) const {
     const auto stat = co_await owner.exists(node());
-    if (stat && stat->aversion == 0 && node_.stat.aversion == 0)
-        co_await release_lock(owner, std::string(znode::parent_path(node())), stat->czxid);
+    if (!stat || stat->aversion != node_.stat.aversion) co_return;
+    const std::string path(znode::parent_path(node()));
+    if (stat->aversion != 0) {
+        const auto place = co_await recipes::read_place(owner, path, std::string(znode::base_name(node())));
+        if (place.blocker.empty()) co_return;
+    }
+    co_await release_lock(owner, path, token());
 }
 
 asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker) {

@@ -37,6 +37,9 @@ std::optional<wire::ErrorCode> LockQueues::answer(const ReadContext& context, st
     if (kept == queues_.end() && !built) return std::nullopt;
     wire::PlaceReply reply{.place = (built ? *built : kept->second).place_of(request.name)};
     reply.waits = request.waits && reply.place.state == wire::Place::State::kBlocked && !reply.place.better_twin;
+    const auto& blocker = reply.place.blocker;
+    if (reply.waits && !blocker.empty() && !context.readable(contender_path(path, blocker)).node)
+        return wire::ErrorCode::kNoAuth;
     if (reply.waits && !context.add_watch(contender_path(path, request.name), znode::WatchKind::kLock))
         return wire::ErrorCode::kSystemError;
     if (built && !built->empty() && (reply.waits || parent.node->child_count() >= kChildrenWorthKeeping)) {
@@ -83,6 +86,7 @@ void LockQueues::follow(const znode::Trigger& trigger) {
     bytes_ -= queue.bytes();
     if (created) {
         queue.add(name);
+        if (wire::is_twin(name)) notify(wire::kPlaceChanged, queue.misnumbered_after(name));
     } else {
         notify(wire::kPlaceChanged, wire::is_twin(name) ? queue.owners_of(name) : std::vector{name});
         notify(wire::kLockGranted, queue.remove(name));

@@ -4,7 +4,7 @@
 // Rules     A wait is a lock watch of the contender's path, so the limits and metrics of watches cover it, and it ends
 //           with its connection. A queue is built when a client first asks, and kept until it has no contender.
 //           A wait is judged only at the end of a transaction. On any doubt its client is told to ask again: when the
-//           queue is dropped, its ACL changes, or the contender loses its twin.
+//           queue is dropped, its ACL changes, or the contender loses its twin or needs another.
 // Bounds    The queues may take as much memory as the caller allows, and one is built from kChildrenMax nodes at most.
 //           Beyond that, or if the numbers do not tell the order, the client gets the plain listing.
 // Invariant A path with a lock watch is in a queue that is kept, and is not granted there, between two transactions.

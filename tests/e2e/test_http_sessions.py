@@ -305,7 +305,6 @@ def test_a_twin_is_numbered_during_the_wait_once_a_twin_ahead_is(members, zk, pa
         node = await_queue(one, path, 2)[1]
         await_waiting(one, 1)
         zk.create(f"{path}/twin{guid}__lock__0000000000", ephemeral=True)
-        zk.set(first, b"wakes the next contender")
         eventually(lambda: any(name.endswith("__lock__0000000001") for name in zk.get_children(path)))
         zk.delete(first)
         assert answer_on(waiting).json()["node"] == node

@@ -561,6 +561,28 @@ TEST_CASE("a contender needs two requests for its turn, or four if it lists, and
     });
 }
 
+TEST_CASE("a new holder accepts no server that lacks the writes of its predecessor", "[lock]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto contestants = co_await make_contestants(site, 2);
+        auto first = co_await contestants[0]->lock.acquire();
+        auto& waiter = *contestants[1]->client;
+        Zxid written;
+        const auto wait = [&]() -> asio::awaitable<void> {
+            const auto grant = co_await contestants[1]->lock.acquire();
+            CHECK(waiter.last_zxid() > written);
+        };
+        Tasks tasks(co_await asio::this_coro::executor);
+        tasks.start(wait());
+        co_await await_queue_length(waiter, 2);
+        co_await until_idle(waiter);
+        const auto work = co_await contestants[0]->client->create("/work");
+        written = work.stat.czxid;
+        co_await first.release();
+        co_await tasks.join();
+    });
+}
+
 TEST_CASE("the ancestors of a lock stay, unless they are to be containers", "[lock][expiry]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {

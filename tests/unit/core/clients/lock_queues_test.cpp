@@ -129,6 +129,15 @@ TEST_CASE("a wait needs the permission to list, also after a change of the ACL",
     CHECK(scene.watches() == 0);
 }
 
+TEST_CASE("a wait needs the permission to read the blocker, and a place does not", "[core][lock-queues]") {
+    Scene scene;
+    const auto holder = "/q/" + scene.add("lock-"), own = scene.add("lock-");
+    scene.server.ask(scene.owner, 1, OpCode::kSetAcl,
+                     wire::SetAclRequest{holder, wire::AclList{{wire::kWrite, {"world", "anyone"}}}, -1});
+    CHECK(scene.ask(own).header.error == ErrorCode::kNoAuth);
+    CHECK(scene.ask(own, false).as<wire::PlaceReply>().place.state == State::kBlocked);
+}
+
 TEST_CASE("a wait counts as a watch, and ends with its connection", "[core][lock-queues]") {
     auto options = default_options();
     options.watches_max = 1;
