@@ -21,7 +21,9 @@ TEST_CASE("a client starts without a server, says so once, and connects later", 
                           .wait_for_session = false};
     BlockingClient client(server.address(), options);
     CHECK(client.async().state() == State::kConnecting);
-    const auto text = reported.get_future().get();
+    auto report = reported.get_future();
+    REQUIRE(report.wait_for(kTimeMax) == std::future_status::ready);
+    const auto text = report.get();
     CHECK(text.starts_with("no session with " + server.address() + " in 20 ms: "));
     CHECK(text.ends_with("; the client keeps trying"));
     CHECK_THROWS_WITH(client.get("/"), Catch::Matchers::StartsWith("get /: the request was not sent"));
@@ -50,4 +52,18 @@ TEST_CASE("a client that does not wait throws for a bad setting, and reports a r
         CHECK(reported.size() == 1);
         CHECK(reported.front() == Errc::kSessionExpired);
     });
+}
+
+TEST_CASE("a client that does not wait reports refused credentials", "[first_session]") {
+    const zabd::testing::Server server;
+    std::promise<boost::system::error_code> reported;
+    const Options options{.operation_timeout = kOutOfReach,
+                          .sasl = Sasl{.user = "nobody", .password = "wrong"},
+                          .on_background_error = [&](const Failure& failure) { reported.set_value(failure.code()); },
+                          .wait_for_session = false};
+    BlockingClient client(server.address(), options);
+    auto refusal = reported.get_future();
+    REQUIRE(refusal.wait_for(kTimeMax) == std::future_status::ready);
+    CHECK(refusal.get() == Errc::kAuthFailed);
+    CHECK(client.async().state() == State::kAuthFailed);
 }
