@@ -76,21 +76,26 @@ bool makes_stale(const Event& event) {
     return event.state != State::kConnecting && event.state != State::kSuspended;
 }
 
-asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline deadline) {
+asio::awaitable<std::optional<Event>> next_stale(client::Watch& watch, Deadline deadline, AwaitEvent next) {
     for (;;) {
-        const auto event = co_await next_until(watch, deadline);
-        if (!event) co_return false;
-        if (makes_stale(*event)) co_return true;
+        auto event = co_await next(watch, deadline);
+        if (!event || makes_stale(*event)) co_return event;
     }
 }
 
-asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline) {
+asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline deadline) {
+    const auto event = co_await next_stale(watch, deadline, next_until);
+    co_return event.has_value();
+}
+
+asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline, AwaitEvent next) {
     if (has_passed(deadline)) co_return false;
     auto watch = client.make_watch();
     const auto [error, node] = co_await client.get(path, {.watch = &watch}, as_value);
     if (error == Errc::kNoNode) co_return true;
     throw_if(error, path);
-    co_return co_await wait_until_stale(watch, deadline);
+    const auto event = co_await next_stale(watch, deadline, next);
+    co_return event.has_value();
 }
 
 asio::awaitable<void> unless_unreachable(client::Handle client, Deadline deadline, asio::awaitable<void> work) {

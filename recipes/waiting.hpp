@@ -54,9 +54,15 @@ using client::next_until;
 /// Waits for an event that makes_stale(). False: the deadline has passed.
 boost::asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline deadline);
 
+/// next_until(), or a replacement for a caller whose wait may also end for other reasons.
+using AwaitEvent = std::function<decltype(next_until)>;
+/// As wait_until_stale(), but returns the event.
+boost::asio::awaitable<std::optional<client::Event>> next_stale(client::Watch& watch, Deadline deadline,
+                                                                AwaitEvent next);
+
 /// Waits until the node is deleted. May return earlier, so the caller checks again. False: the deadline has passed.
-boost::asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline);
-using AwaitDeletion = std::function<decltype(await_deletion)>;
+boost::asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline,
+                                            AwaitEvent next = next_until);
 
 /// After the deadline, a server has this long for each reply.
 inline constexpr client::Millis kReplyGrace{1'000};
