@@ -85,7 +85,7 @@ def runs(arguments: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
 def cell(figure: float | None) -> str:
     if figure is None:
         return "-"
-    return f"{figure:,.0f}" if figure >= 100 else "0" if figure < 0.001 else f"{figure:.3g}"
+    return f"{figure:,.0f}" if figure >= 100 else "0" if figure < 0.0001 else f"{figure:.3g}"
 
 
 def times_the_best(own: Costs, peers: Sequence[Costs]) -> dict[str, float]:

@@ -126,10 +126,12 @@ Task barrier(Worker worker) {
     for (Barrier barrier(worker.client, kPath);;) {
         if (worker.number == 0) co_await barrier.set();
         co_await worker.all.arrive_and_wait();
-        if (++arrivals % worker.load.workers == 0)
+        if (++arrivals % worker.load.workers == 0) {
+            co_await worker.client.exists(kPath);  // or the removal would overtake the waiters, who all ask at once
             co_await barrier.remove();
-        else
+        } else {
             co_await barrier.wait();
+        }
         co_await worker.all.arrive_and_wait();
         if (worker.number == 0) count(worker.load.workers);
     }
