@@ -83,7 +83,8 @@ public:
             if (failure.code() != client::Errc::kNoAuth || !claim_) throw;
         }
         co_await attach();
-        co_await claim_->leave(*owner_);
+        auto leaving = claim_->leave(owner());
+        co_await std::move(leaving);
         co_return error_reply(403, "NoAuth",
                               path_ + ": the caller may not read the queue, or the contender before its own");
     }
@@ -139,9 +140,12 @@ private:
         session_ = owner_->session_id();
     }
 
+    [[nodiscard]] LockOwner owner() const { return {*owner_, services_.queries, call_.caller.identities}; }
+
     asio::awaitable<void> claim() {
         co_await attach();
-        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, worker_, options_);
+        auto entering = LockClaim::enter(owner(), path_, purpose_, worker_, options_);
+        claim_ = co_await std::move(entering);
     }
 
     asio::awaitable<void> replace_twin(std::string former, std::string twin) {
@@ -225,13 +229,14 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     const auto token = decimal ? Zxid{*decimal} : parameters.zxid("token");
     const WorkerName worker(parameters.text("identifier"));
     parameters.finish();
-    const auto owner = co_await services.sessions.attach(call);
+    const auto attached = co_await services.sessions.attach(call);
+    const LockOwner owner{*attached, services.queries, call.caller.identities};
     try {
         bool released = false;
         if (token) {
-            released = co_await release_lock(*owner, path, *token);
+            released = co_await release_lock(owner, path, *token);
         } else {
-            const auto ended = co_await end_wait(*owner, path, worker);
+            const auto ended = co_await end_wait(owner, path, worker);
             if (ended == WaitEnded::kHolds)
                 co_return error_reply(409, "TokenNeeded",
                                       path +

@@ -1,8 +1,10 @@
 #include "admin/locks/lock_claim.hpp"
 
+#include "admin/ask.hpp"
 #include "client/as_value.hpp"
 #include "client/random_id.hpp"
 #include "client/types.hpp"
+#include "core/inspect/inspect.hpp"
 #include "recipes/contenders.hpp"
 #include "recipes/paths.hpp"
 #include "znode/path.hpp"
@@ -10,6 +12,7 @@
 #include <fmt/format.h>
 #include <zlib.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace zabd::admin {
@@ -29,33 +32,9 @@ void throw_unless_raced(const boost::system::error_code& error) {
 struct ContenderNodes {
     std::string contender;
     std::string twin;
+    Zxid token{};
+    bool of_worker = false;  // of the worker in question
 };
-
-/// The session's nodes in the queue, in order. Also deletes orphaned twins, which would block kazoo clients.
-///
-/// Under a ZooKeeper leader, a reconnect does not wait for the session's earlier writes. So the result is up to date only
-/// after a write or a sync on this connection.
-asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner, std::string path) {
-    const auto ephemerals = co_await owner.ephemerals(path);
-    std::vector<std::string> names;
-    for (const auto& ephemeral : ephemerals)
-        if (znode::parent_path(ephemeral) == path) names.emplace_back(znode::base_name(ephemeral));
-    const auto queue = co_await recipes::queue_of(owner, path, names);
-    auto contenders = queue.contenders();
-    std::erase_if(contenders, [](const auto& contender) { return contender.share == wire::Share::kLease; });
-    std::vector<ContenderNodes> nodes;
-    nodes.reserve(contenders.size());
-    for (const auto& contender : contenders) {
-        nodes.push_back({path + "/" + contender.name, recipes::path_in_queue(path, contender.twin)});
-    }
-    for (const auto& name : names) {
-        if (!wire::is_twin(name) || !queue.owners_of(name).empty()) continue;
-        const auto orphan = fmt::format("{}/{}", path, name);
-        const auto [error] = co_await owner.remove(orphan, kAsValue);
-        throw_unless_raced(error);
-    }
-    co_return nodes;
-}
 
 constexpr std::string_view kNamedMark = "-0000-0";  // no random UUID has version 0
 
@@ -65,22 +44,60 @@ std::string tag_of(const std::string& name) {
 }
 
 /// 0.6.0 has not tagged its nodes, so there the data decide.
-asio::awaitable<std::vector<ContenderNodes>> contenders_of(client::Handle owner, std::string path, WorkerName worker) {
+bool is_of_worker(std::string_view name, std::string_view data, const WorkerName& worker) {
     constexpr std::size_t kUuidAt = 3, kMarkAt = 8;
-    const auto all = co_await own_contenders(owner, path);
-    std::vector<ContenderNodes> own;
-    for (const auto& nodes : all) {
-        const auto name = znode::base_name(nodes.contender);
-        const bool is_named = name.find(kNamedMark) == kUuidAt + kMarkAt;
-        if (is_named && !(worker && name.substr(kUuidAt).starts_with(tag_of(*worker)))) continue;
-        if (worker) {
-            const auto [error, node] = co_await owner.get(nodes.contender, kAsValue);
-            if (error != client::Errc::kNoNode) recipes::throw_if(error);
-            if (error || node.data != *worker) continue;
-        }
-        own.push_back(nodes);
+    const bool is_named = name.find(kNamedMark) == kUuidAt + kMarkAt;
+    if (!worker) return !is_named;
+    return data == *worker && (!is_named || name.substr(kUuidAt).starts_with(tag_of(*worker)));
+}
+
+struct OwnNodes {
+    std::vector<ContenderNodes> contenders{};  // in order
+    std::vector<std::string> orphans{};        // twins without a contender
+    client::Errc error{};
+};
+
+OwnNodes find_own_nodes(const core::Inspector& member, const LockOwner& owner, SessionId session,
+                        const std::string& path, const WorkerName& worker) {
+    if (member.residence() != core::Residence::kInMemory) return {.error = client::Errc::kConnectionLoss};
+    auto paths = member.ephemerals_of(session, SIZE_MAX);
+    std::erase_if(paths, [&](const auto& ephemeral) { return znode::parent_path(ephemeral) != path; });
+    wire::ContenderQueue queue;
+    for (const auto& ephemeral : paths) queue.add(znode::base_name(ephemeral));
+    OwnNodes own;
+    for (const auto& ephemeral : paths) {
+        const auto name = znode::base_name(ephemeral);
+        if (wire::is_twin(name) && queue.owners_of(name).empty()) own.orphans.push_back(ephemeral);
+        if (!wire::parse_contender(name)) continue;
+        const auto [error, node] = member.node(ephemeral, owner.identities);
+        if (error != wire::ErrorCode::kOk) return {.error = client::Errc::kNoAuth};
+        own.contenders.push_back({ephemeral, recipes::path_in_queue(path, queue.place_of(name).twin), node.stat.czxid,
+                                  is_of_worker(name, node.data.view(), worker)});
     }
-    co_return own;
+    return own;
+}
+
+/// The session's contenders in the queue, in order. Also deletes orphaned twins, which would block kazoo clients.
+///
+/// Under a ZooKeeper leader, a reconnect does not wait for the session's earlier writes. So the result is up to date only
+/// after a write or a sync on this connection.
+asio::awaitable<std::vector<ContenderNodes>> own_contenders(LockOwner owner, std::string path, WorkerName worker) {
+    const auto session = owner.client.session_id();
+    const auto find = [&](server::QueryContext& context) {
+        return find_own_nodes(context.core().inspect(), owner, session, path, worker);
+    };
+    auto own = co_await ask(owner.queries, find);
+    if (own.error != client::Errc{}) recipes::fail(own.error);
+    for (const auto& orphan : own.orphans) {
+        const auto [error] = co_await owner.client.remove(orphan, kAsValue);
+        throw_unless_raced(error);
+    }
+    co_return std::move(own.contenders);
+}
+
+std::vector<ContenderNodes> of_worker(std::vector<ContenderNodes> contenders) {
+    std::erase_if(contenders, [](const auto& nodes) { return !nodes.of_worker; });
+    return contenders;
 }
 
 client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
@@ -125,22 +142,22 @@ asio::awaitable<std::optional<client::Stat>> raise_aversion(client::Handle owner
 
 }  // namespace
 
-asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string path, recipes::Purpose purpose,
+asio::awaitable<LockClaim> LockClaim::enter(LockOwner owner, std::string path, recipes::Purpose purpose,
                                             WorkerName worker, recipes::LockOptions options) {
     client::Created created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
-        const auto own = co_await contenders_of(owner, path, worker);
+        const auto own = of_worker(co_await own_contenders(owner, path, worker));
         if (own.empty()) {
-            created = co_await create_contender(owner, path, purpose, worker, options);
+            created = co_await create_contender(owner.client, path, purpose, worker, options);
         } else if (own.size() > 1) {
             // Requests at two members have each created one. The later node cannot be granted while the first exists.
             client::Multi removal;
             add_removal(removal.check(own.front().contender), own.back());
-            const auto [error, results] = co_await owner.multi(removal, kAsValue);
+            const auto [error, results] = co_await owner.client.multi(removal, kAsValue);
             throw_unless_raced(error);
         } else {
             if (own.front().contender == created.path) co_return LockClaim(created);
-            const auto stat = co_await raise_aversion(owner, own.front().contender);
+            const auto stat = co_await raise_aversion(owner.client, own.front().contender);
             if (stat) co_return LockClaim(client::Created{own.front().contender, *stat});
         }
     }
@@ -161,27 +178,27 @@ asio::awaitable<bool> LockClaim::withdraw(client::Handle client, wire::Place pla
     co_return !error;
 }
 
-asio::awaitable<void> LockClaim::leave(client::Handle owner) const {
-    const auto stat = co_await owner.exists(node());
+asio::awaitable<void> LockClaim::leave(LockOwner owner) const {
+    const auto stat = co_await owner.client.exists(node());
     if (!stat || stat->aversion != node_.stat.aversion) co_return;
     const std::string path(znode::parent_path(node()));
     if (stat->aversion != 0) {
-        const auto place = co_await recipes::read_place(owner, path, std::string(znode::base_name(node())));
+        const auto place = co_await recipes::read_place(owner.client, path, std::string(znode::base_name(node())));
         if (place.blocker.empty()) co_return;
     }
     co_await release_lock(owner, path, token());
 }
 
-asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker) {
+asio::awaitable<WaitEnded> end_wait(LockOwner owner, std::string path, WorkerName worker) {
     auto outcome = WaitEnded::kNoNode;
-    co_await owner.sync(path);
+    co_await owner.client.sync(path);
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
-        const auto own = co_await contenders_of(owner, path, worker);
+        const auto all = co_await own_contenders(owner, path, worker);
+        const auto own = of_worker(all);
         if (own.empty() && (worker || outcome == WaitEnded::kYes)) co_return outcome;
         const std::string name(own.empty() ? "" : znode::base_name(own.back().contender));
-        const auto place = co_await recipes::read_place(owner, path, name);
+        const auto place = co_await recipes::read_place(owner.client, path, name);
         if (own.empty()) {  // a caller that names no worker may mean the one that holds
-            const auto all = co_await own_contenders(owner, path);
             co_return !all.empty() && znode::base_name(all.front().contender) == place.holder ? WaitEnded::kHolds
                                                                                               : outcome;
         }
@@ -190,30 +207,26 @@ asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, Work
         outcome = WaitEnded::kYes;
         client::Multi removal;
         add_removal(removal.check(recipes::child_of(path, place.blocker)), own.back());
-        const auto [error, results] = co_await owner.multi(removal, kAsValue);
+        const auto [error, results] = co_await owner.client.multi(removal, kAsValue);
         throw_unless_raced(error);
     }
     recipes::fail(client::Errc::kConnectionLoss);
 }
 
-asio::awaitable<bool> release_lock(client::Handle owner, std::string path, Zxid token) {
+asio::awaitable<bool> release_lock(LockOwner owner, std::string path, Zxid token) {
     bool found = false;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
-        const auto own = co_await own_contenders(owner, path);
-        client::Multi removal;
-        for (const auto& nodes : own) {
-            const auto stat = co_await owner.exists(nodes.contender);
-            if (!stat || stat->czxid != token) continue;
-            add_removal(removal, nodes);
-            break;
-        }
-        if (removal.empty() && attempt > 0) co_return found;
-        if (removal.empty()) {
-            co_await owner.sync(path);
+        const auto own = co_await own_contenders(owner, path, std::nullopt);
+        const auto granted = std::ranges::find(own, token, &ContenderNodes::token);
+        if (granted == own.end()) {
+            if (attempt > 0) co_return found;
+            co_await owner.client.sync(path);
             continue;
         }
+        client::Multi removal;
+        add_removal(removal, *granted);
         found = true;
-        const auto [error, results] = co_await owner.multi(removal, kAsValue);
+        const auto [error, results] = co_await owner.client.multi(removal, kAsValue);
         if (!error) co_return true;
         throw_unless_raced(error);
     }

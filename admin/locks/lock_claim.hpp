@@ -5,7 +5,6 @@
 //           name occurs twice. A named worker is the data of its node, whose uuid begins with a hash of that name.
 // Errors    Failures are thrown as boost::system::system_error, with the client's codes. The node may stay then.
 //
-// - enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
 // - Several requests may act on one node: a caller retries at another member before the first member notices the
 //   disconnect. withdraw() must never delete a node that was granted. So it deletes the node in one transaction with a
 //   check that an earlier contender exists.
@@ -15,6 +14,7 @@
 
 #include "base/ids.hpp"
 #include "recipes/lock_algorithm.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -22,22 +22,30 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 
 /// The identifier that a caller has given. nullopt: none.
 using WorkerName = std::optional<std::string>;
 
+/// A caller's session, while it is attached at this member. The references outlive the calls.
+struct LockOwner {
+    client::Handle client;
+    server::Queries& queries;
+    const std::vector<wire::Id>& identities;
+};
+
 class LockClaim {
 public:
     /// Finds the worker's node, or creates it with the identifier and ACL of `options`. For recipes::enter_queue().
-    [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
+    [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(LockOwner owner, std::string path,
                                                                  recipes::Purpose purpose, WorkerName worker,
                                                                  recipes::LockOptions options);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
     [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, wire::Place place) const;
     /// For a caller that may not read the queue. Deletes the node, unless an earlier request may have been granted it.
-    [[nodiscard]] boost::asio::awaitable<void> leave(client::Handle owner) const;
+    [[nodiscard]] boost::asio::awaitable<void> leave(LockOwner owner) const;
 
     [[nodiscard]] const std::string& node() const { return node_.path; }
     [[nodiscard]] Zxid token() const { return node_.stat.czxid; }
@@ -49,10 +57,10 @@ private:
 };
 
 /// Deletes the session's node that has this fencing token. Returns false if there was none.
-[[nodiscard]] boost::asio::awaitable<bool> release_lock(client::Handle owner, std::string path, Zxid token);
+[[nodiscard]] boost::asio::awaitable<bool> release_lock(LockOwner owner, std::string path, Zxid token);
 
 enum class WaitEnded : std::uint8_t { kYes, kNoNode, kHolds };
 /// Deletes the worker's node, unless it is first: a late request must not release a later grant.
-[[nodiscard]] boost::asio::awaitable<WaitEnded> end_wait(client::Handle owner, std::string path, WorkerName worker);
+[[nodiscard]] boost::asio::awaitable<WaitEnded> end_wait(LockOwner owner, std::string path, WorkerName worker);
 
 }  // namespace zabd::admin
