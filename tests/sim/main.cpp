@@ -48,11 +48,11 @@ std::string replay_line(const WorldOptions& options, bool restores) {
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
     std::string changes = options.changes ? " --changes" : "";
     if (!options.changes.value_or("").empty()) changes += " --only " + *options.changes;
-    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
+    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
                        restores ? " --restore" : "", options.reconfigures ? " --reconfigure" : "",
                        options.crowded ? " --crowded" : "", options.aged ? " --aged" : "",
                        options.racing_reads ? " --racing-reads" : "", options.queues ? " --queues" : "",
-                       option_of(options.planted));
+                       options.local_clients ? " --local-clients" : "", option_of(options.planted));
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
@@ -215,6 +215,7 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--changes", "--no-faults", "--floors");
     app.add_flag("--queues", sweep.options.queues, "the clients contend for locks and leases, and wait in the servers");
+    app.add_flag("--local-clients", sweep.options.local_clients, "the clients connect as HTTP callers do");
     app.add_flag("--racing-reads", sweep.options.racing_reads,
                  "busy clients of distant members, with linearizable reads")
         ->excludes("--degraded", "--mishandled", "--changes", "--careless", "--floors");

@@ -492,7 +492,9 @@ ConnectionId Server::accept() {
     connections_.try_emplace(id);
     oracle_.opened(id);
     input([this, id] {
-        step(core::ClientOpened{.connection = id, .address = "127.0.0.1", .port = 4711});
+        static const std::vector<wire::Id> kCaller{{"ip", "127.0.0.1"}};
+        const auto identities = std::span(kCaller).first(options_.local_clients ? 1 : 0);
+        step(core::ClientOpened{.connection = id, .address = "127.0.0.1", .port = 4711, .identities = identities});
         if (options_.certificates) step(core::ClientCertificate{id, "CN=user"});
     });
     return id;

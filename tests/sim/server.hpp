@@ -58,10 +58,11 @@ struct ServerOptions {
     /// wait when it ends.
     std::uint64_t sync_bytes_max = 0;
     std::uint64_t backlog_bytes_max = UINT64_MAX;  // see server::LeaderThrottle
-    bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
-    Duration turn_max{0};       // inputs that come up to so long after a batch share the next one. 0: each has its own
-    Duration usual_fsync{0};    // see storage::CommitDelay
-    bool certificates = false;  // each client presents one
+    bool slow_readers = false;   // clients take their output late, and the send buffers are full now and then
+    Duration turn_max{0};        // inputs that come up to so long after a batch share the next one. 0: each has its own
+    Duration usual_fsync{0};     // see storage::CommitDelay
+    bool certificates = false;   // each client presents one
+    bool local_clients = false;  // they connect as HTTP callers do
     Duration archive_time_max{0};  // for which a start reads the archive. 0: there is none
 };
 

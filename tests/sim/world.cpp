@@ -155,6 +155,7 @@ void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
     options.core.linearizable_reads = options_.racing_reads || options_.seed % 7 == 6;
+    options.local_clients = options_.local_clients;
     if (options_.crowded) crowd(random, options);
     if (options_.changes) options.store.checkpoint.age = Millis(3000);
     const bool only_voters = voters == 1 || options_.changes;

@@ -49,6 +49,7 @@ struct WorldOptions {
     bool aged = false;     // clients begin with xids near their end. The origin has the other counters
     bool only_hung_disks = false;  // no other kind of fault
     bool queues = false;           // the clients mostly contend in one queue (contender.hpp)
+    bool local_clients = false;    // see ServerOptions
     bool racing_reads = false;     // members are distant, reads linearizable, and clients so busy that barriers overlap
     /// An Administrator takes the place of the nemesis, and makes this kind of change. Empty: all kinds.
     std::optional<std::string> changes{};
