@@ -5,7 +5,7 @@
 #include "recipes/recheck.hpp"
 #include "recipes/within.hpp"
 
-#include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace zabd::recipes {
@@ -16,7 +16,7 @@ using client::Errc;
 namespace {
 
 constexpr TreeCacheOptions kCacheOfMembers{
-    .nodes_max = SIZE_MAX, .bytes_max = SIZE_MAX, .events_max = 1, .children_only = true, .strict = true};
+    .nodes_max = SIZE_MAX, .bytes_max = SIZE_MAX, .children_only = true, .strict = true};
 
 }  // namespace
 
@@ -25,11 +25,8 @@ PersistentEphemeral join_group(const client::Handle& client, std::string_view gr
     return {client, child_of(group, id), std::move(data), Leftover::kWait, std::move(acl)};
 }
 
-asio::awaitable<Group::Members> Group::members() { return across_sessions(&Group::read_members); }
-
-asio::awaitable<Group::Members> Group::next() { return across_sessions(&Group::await_change); }
-
-asio::awaitable<Group::Members> Group::across_sessions(asio::awaitable<Members> (Group::*attempt)()) {
+template <class Result>
+asio::awaitable<Result> Group::across_sessions(asio::awaitable<Result> (Group::*attempt)()) {
     for (;;) {
         try {
             co_return co_await (this->*attempt)();
@@ -40,33 +37,70 @@ asio::awaitable<Group::Members> Group::across_sessions(asio::awaitable<Members> 
     }
 }
 
-asio::awaitable<Group::Members> Group::await_change() {
+asio::awaitable<Group::Members> Group::members() { return across_sessions(&Group::read_members); }
+
+asio::awaitable<std::vector<Group::Change>> Group::next_changes() { return across_sessions(&Group::await_changes); }
+
+asio::awaitable<Group::Members> Group::next() {
+    for (;;) {
+        auto changes = co_await next_changes();
+        bool due = !members_ || follow_ == Follow::kData;
+        if (!members_) members_.emplace();
+        for (auto& [id, data, joins] : changes) {
+            due = due || joins || !data;
+            if (data) {
+                (*members_)[id] = *std::move(data);
+            } else {
+                members_->erase(id);
+            }
+        }
+        if (due) co_return *members_;
+    }
+}
+
+asio::awaitable<std::vector<Group::Change>> Group::await_changes() {
+    const auto note_next = [this]() -> asio::awaitable<void> { note(co_await cache_->next()); };
     co_await client_.sync(path_);
     for (;;) {
         if (!cache_ || cache_->failure() || has_passed(recheck_at_)) {
             cache_.emplace(client_, path_, kCacheOfMembers);
             recheck_at_ = next_recheck(client_);
+            touched_.reset();
         }
         co_await cache_->settled();
-        cache_->clear_events();
-        if (auto members = members_if_changed(*cache_)) co_return *std::move(members);
-        co_await within(time_left(recheck_at_), cache_->next());
+        const bool first = !reported_;
+        if (auto changes = take_changes(); first || !changes.empty()) co_return changes;
+        co_await within(time_left(recheck_at_), note_next());
     }
 }
 
-std::optional<Group::Members> Group::members_if_changed(const TreeCache& cache) {
-    Members members;
-    Versions versions;
-    latest_join_ = {};
-    for (const auto& id : cache.children(path_)) {
-        const auto& [data, stat] = *cache.find(child_of(path_, id));
-        members[id] = data;
-        latest_join_ = std::max(latest_join_, stat.czxid);
-        versions[id] = follow_ == Follow::kData ? std::pair(stat.mzxid, stat.mtime) : std::pair(stat.czxid, stat.ctime);
+void Group::note(const TreeEvent& event) {
+    if (event.type == TreeEvent::Type::kLagged) touched_.reset();
+    if (touched_ && event.path.size() > path_.size()) touched_->insert(event.path.substr(event.path.rfind('/') + 1));
+}
+
+std::vector<Group::Change> Group::take_changes() {
+    for (const auto& event : cache_->take_events()) note(event);
+    if (!reported_) reported_.emplace();
+    if (!touched_) {
+        const auto present = cache_->children(path_);
+        touched_.emplace(present.begin(), present.end());
+        for (const auto& [id, stat] : *reported_) touched_->insert(id);
     }
-    if (last_returned_ == versions) return std::nullopt;
-    last_returned_ = std::move(versions);
-    return members;
+    std::vector<Change> changes;
+    for (const auto& id : std::exchange(*touched_, {})) {
+        const auto* node = cache_->find(child_of(path_, id));
+        if (!node) {
+            if (reported_->erase(id) != 0) changes.push_back({id, std::nullopt});
+            continue;
+        }
+        // The times count too, because a restored ensemble may repeat a zxid.
+        const auto& now = node->stat;
+        const auto before = std::exchange((*reported_)[id], now);
+        const bool joins = before.czxid != now.czxid || before.ctime != now.ctime;
+        if (joins || before.mzxid != now.mzxid || before.mtime != now.mtime) changes.push_back({id, node->data, joins});
+    }
+    return changes;
 }
 
 asio::awaitable<Group::Members> Group::read_members() {

@@ -32,9 +32,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace zabd::recipes {
 
@@ -61,25 +63,32 @@ public:
     boost::asio::awaitable<Members> members();
     /// The first call returns the members at once. Later calls wait until the members differ from the last result.
     boost::asio::awaitable<Members> next();
-    /// The zxid at which the newest member of next()'s last result has joined.
-    [[nodiscard]] Zxid latest_join() const { return latest_join_; }
+
+    struct Change {
+        std::string id;
+        std::optional<std::string> data;  // nullopt: it has left
+        bool joins = false;               // it is new, or back in another session
+    };
+    /// In place of next(), for a caller that keeps its own list. The first call returns all members at once. Later
+    /// calls wait until a member joins, leaves or changes its data.
+    boost::asio::awaitable<std::vector<Change>> next_changes();
 
 private:
-    /// For each member, the zxid and the time at which it was created or changed.
-    using Versions = std::map<std::string, std::pair<Zxid, std::int64_t>>;
-
-    boost::asio::awaitable<Members> across_sessions(boost::asio::awaitable<Members> (Group::*attempt)());
+    template <class Result>
+    boost::asio::awaitable<Result> across_sessions(boost::asio::awaitable<Result> (Group::*attempt)());
     boost::asio::awaitable<Members> read_members();
-    boost::asio::awaitable<Members> await_change();
-    [[nodiscard]] std::optional<Members> members_if_changed(const TreeCache& cache);
+    boost::asio::awaitable<std::vector<Change>> await_changes();
+    void note(const TreeEvent& event);
+    [[nodiscard]] std::vector<Change> take_changes();
 
     client::Handle client_;
     std::string path_;
     Follow follow_;
     std::optional<TreeCache> cache_;  // from the first next() on
     std::chrono::steady_clock::time_point recheck_at_;
-    std::optional<Versions> last_returned_;
-    Zxid latest_join_{};
+    std::optional<std::map<std::string, client::Stat>> reported_;  // by next_changes()
+    std::optional<std::set<std::string>> touched_;                 // the ids that may differ from those; nullopt: all
+    std::optional<Members> members_;                               // of next()
 };
 
 }  // namespace zabd::recipes

@@ -190,7 +190,8 @@ void Reconciler::read() {
         may_own_ = present_.load();
         if (!stat || present_) displaced_ = false;
     };
-    client_.exists(path_, {.watch = &watch_, .linearizable = !present_}, then(handle));
+    const bool up_to_date = std::exchange(just_created_, false) || present_;
+    client_.exists(path_, {.watch = &watch_, .linearizable = !up_to_date}, then(handle));
 }
 
 void Reconciler::inspect(const client::Stat& seen) {
@@ -222,6 +223,7 @@ void Reconciler::create(const std::shared_ptr<Owner>& owner, const std::optional
     const auto handle = [=, this, value = owner->value](const error_code& error, const auto&) {
         if (!error) {
             note_created();
+            just_created_ = true;
             displaced_ = false;
             owner->session = client_.session_id();
             return;

@@ -129,10 +129,11 @@ private:
     bool displaced_ = false;    // another node has replaced ours during our session, and is still there
     bool stale_ = false;        // seen_ may be out of date
     std::atomic<bool> present_ = false;
-    bool may_own_ = false;  // a create may have been applied, and the node has not been seen gone since
-    bool busy_ = false;     // with a request or a pause
-    bool settled_ = false;  // the node is as wanted
-    bool delayed_ = false;  // report_delay() has reported since it was last settled
+    bool just_created_ = false;  // so the next read needs no sync
+    bool may_own_ = false;       // a create may have been applied, and the node has not been seen gone since
+    bool busy_ = false;          // with a request or a pause
+    bool settled_ = false;       // the node is as wanted
+    bool delayed_ = false;       // report_delay() has reported since it was last settled
     bool watching_ = false;
 };
 

@@ -13,30 +13,26 @@ namespace asio = boost::asio;
 
 ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow,
                            const client::AclList& /*ignored*/)
-    : group_(client, child_of(base, service), Follow::kData), follow_(follow) {}
+    : group_(client, child_of(base, service)), follow_(follow) {}
 
 asio::awaitable<ServiceInstances> ServiceWatch::next() {
     for (;;) {
-        const auto members = co_await group_.next();
-        auto instances = enabled_among(members);
-        Roster roster{.members = members.size(), .latest_join = group_.latest_join()};
-        for (const auto& instance : instances) roster.enabled.push_back(instance.id);
-        if (follow_ == Follow::kMembers && roster == last_returned_) continue;
-        last_returned_ = std::move(roster);
+        const auto changes = co_await group_.next_changes();
+        bool due = !enabled_ || follow_ == Follow::kData;
+        if (!enabled_) enabled_.emplace();
+        for (const auto& [id, data, joins] : changes) {
+            auto instance = data ? parse_service_instance(*data) : std::nullopt;
+            const bool was_enabled = enabled_->erase(id) != 0;
+            const bool is_enabled = instance && instance->enabled;
+            if (is_enabled) enabled_->emplace(id, *std::move(instance));
+            due = due || joins || !data || is_enabled != was_enabled;
+        }
+        if (!due) continue;
+        ServiceInstances instances;
+        instances.reserve(enabled_->size());
+        for (const auto& [id, instance] : *enabled_) instances.push_back(instance);
         co_return instances;
     }
-}
-
-ServiceInstances ServiceWatch::enabled_among(const Group::Members& members) {
-    auto known = std::exchange(parsed_, {});
-    ServiceInstances instances;
-    for (const auto& [id, data] : members) {
-        auto entry = known.extract(data);
-        const auto parsed = entry ? parsed_.insert(std::move(entry)).position
-                                  : parsed_.emplace(data, parse_service_instance(data)).first;
-        if (const auto& instance = parsed->second; instance && instance->enabled) instances.push_back(*instance);
-    }
-    return instances;
 }
 
 PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {

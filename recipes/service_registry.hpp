@@ -24,7 +24,6 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -47,20 +46,9 @@ public:
     boost::asio::awaitable<ServiceInstances> next();
 
 private:
-    /// What must change for Follow::kMembers.
-    struct Roster {
-        std::size_t members = 0;
-        Zxid latest_join{};
-        std::vector<std::string> enabled{};
-        friend bool operator==(const Roster&, const Roster&) = default;
-    };
-
-    [[nodiscard]] ServiceInstances enabled_among(const Group::Members& members);
-
     Group group_;
     Follow follow_;
-    std::optional<Roster> last_returned_;
-    std::map<std::string, std::optional<ServiceInstance>> parsed_;  // by the data of the last list
+    std::optional<std::map<std::string, ServiceInstance>> enabled_;  // by the name of the node; from the first call on
 };
 
 class ServiceRegistry {

@@ -92,7 +92,7 @@ public:
     asio::awaitable<void> ready();
     asio::awaitable<TreeEvent> next();
     asio::awaitable<void> settled();
-    void clear_events() { events_.clear(); }
+    [[nodiscard]] std::deque<TreeEvent> take_events() { return std::exchange(events_, {}); }
 
     [[nodiscard]] const TreeMirror& mirror() const { return mirror_; }
 
@@ -340,7 +340,7 @@ TreeCache::~TreeCache() {
 
 asio::awaitable<void> TreeCache::ready() { return loader_->ready(); }
 asio::awaitable<TreeEvent> TreeCache::next() { return loader_->next(); }
-void TreeCache::clear_events() { loader_->clear_events(); }
+std::deque<TreeEvent> TreeCache::take_events() { return loader_->take_events(); }
 asio::awaitable<void> TreeCache::settled() { return loader_->settled(); }
 bool TreeCache::fresh() const { return loader_->fresh(); }
 const client::NodeData* TreeCache::find(std::string_view path) const { return loader_->mirror().find(path); }

@@ -33,6 +33,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,7 +70,9 @@ public:
     /// Waits for the next event. Only one call at a time. Throws kClosed after close().
     boost::asio::awaitable<TreeEvent> next();
     /// Drops the events that next() has not returned yet.
-    void clear_events();
+    void clear_events() { static_cast<void>(take_events()); }
+    /// Returns those events, without waiting.
+    [[nodiscard]] std::deque<TreeEvent> take_events();
     /// Waits until the copy has every change that the client has heard of: after the client's sync(), every earlier
     /// write. Unless changes keep coming, the copy then is one state of the tree.
     boost::asio::awaitable<void> settled();

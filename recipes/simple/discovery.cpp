@@ -28,11 +28,12 @@ recipes::ServiceInstance inner_instance(const ServiceInstance& outer) {
     return instance;
 }
 
-std::vector<ServiceInstance> outer_instances(const recipes::ServiceInstances& inner) {
+std::vector<ServiceInstance> outer_instances(recipes::ServiceInstances inner) {
     std::vector<ServiceInstance> instances;
     instances.reserve(inner.size());
-    for (const auto& one : inner)
-        instances.push_back({one.name, one.id, one.address, one.port, one.ssl_port, one.payload, one.enabled});
+    for (auto& one : inner)
+        instances.push_back({std::move(one.name), std::move(one.id), std::move(one.address), one.port, one.ssl_port,
+                             std::move(one.payload), one.enabled});
     return instances;
 }
 
@@ -120,8 +121,8 @@ Watch ServiceRegistry::watch(const std::string& service,
                              std::function<void(const std::vector<ServiceInstance>&)> callback) {
     require_callback(callback, service);
     auto lists = impl_->call(&recipes::ServiceRegistry::watch, node_name(service), recipes::Follow::kData);
-    auto call = [callback = std::move(callback)](const recipes::ServiceInstances& list) {
-        callback(outer_instances(list));
+    auto call = [callback = std::move(callback)](recipes::ServiceInstances list) {
+        callback(outer_instances(std::move(list)));
     };
     return start_with_current(impl_->origin(), service,
                               delivery_of(impl_->origin(), std::move(lists), std::move(call)));
