@@ -156,6 +156,7 @@ asio::awaitable<LockClaim> LockClaim::enter(LockOwner owner, std::string path, r
             const auto [error, results] = co_await owner.client.multi(removal, kAsValue);
             throw_unless_raced(error);
         } else {
+            created.stat.czxid = own.front().token;  // under a ZooKeeper leader, the reply to a multi has no Stat
             if (own.front().contender == created.path) co_return LockClaim(created);
             const auto stat = co_await raise_aversion(owner.client, own.front().contender);
             if (stat) co_return LockClaim(client::Created{own.front().contender, *stat});
