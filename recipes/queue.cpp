@@ -191,7 +191,7 @@ asio::awaitable<bool> QueueConsumer::line_up(PlaceInLine& place) {
 
 asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const FreeEntry& entry, client::Multi also) {
     const auto path = child_of(path_, entry.name);
-    also.remove(path, entry.version);
+    also.remove(path, entry.stat.version).if_czxid(entry.stat.czxid);
     for (;;) {
         const auto [error, results] = co_await client_.multi(also, {}, as_value);
         if (!error) co_return decode_messages(entry.data);
@@ -209,26 +209,34 @@ asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const FreeEntry
 
 asio::awaitable<std::optional<QueueClaim>> QueueConsumer::try_claim(const FreeEntry& entry, client::Multi also) {
     auto path = child_of(path_, entry.name);
-    also.check(path, entry.version);
+    also.check(path, entry.stat.version);
     auto lock = co_await QueueLock::acquire(client_, options_.lock_path, entry.name, options_.acl, std::move(also));
     if (!lock) co_return std::nullopt;
-    co_return QueueClaim(client_, std::move(path), decode_messages(entry.data), *std::move(lock));
+    co_return QueueClaim(client_, std::move(path), entry.stat.czxid, decode_messages(entry.data), *std::move(lock));
 }
 
 // --- claim ---
 
-QueueClaim::QueueClaim(const client::Handle& client, std::string entry_path, Messages messages, QueueLock lock)
-    : client_(client), entry_path_(std::move(entry_path)), messages_(std::move(messages)), lock_(std::move(lock)) {}
+QueueClaim::QueueClaim(const client::Handle& client, std::string entry_path, Zxid czxid, Messages messages,
+                       QueueLock lock)
+    : client_(client),
+      entry_path_(std::move(entry_path)),
+      czxid_(czxid),
+      messages_(std::move(messages)),
+      lock_(std::move(lock)) {}
 
 asio::awaitable<bool> QueueClaim::done() {
     client::Multi multi;
-    multi.remove(entry_path_);
+    multi.remove(entry_path_).if_czxid(czxid_);  // a queue that is created anew uses the same names again
     lock_.add_removal(multi);
     for (;;) {
         const auto session = client_.session_id();
         const auto [error, results] = co_await client_.multi(multi, {}, as_value);
         if (!error) break;
-        if (error == Errc::kNoNode) co_return false;
+        if (error == Errc::kNoNode || error == Errc::kBadVersion) {
+            co_await lock_.remove();
+            co_return false;
+        }
         if (client::may_have_been_applied(error)) {
             const auto [unknown, entry] = co_await client_.exists(entry_path_, {.linearizable = true}, as_value);
             const bool still_locked = client_.session_id() == session;  // so no other consumer can have deleted it

@@ -88,11 +88,12 @@ struct QueueOptions {
 /// destructor gives the entry back, in the background.
 ///
 /// done() deletes the entry and the claim in one transaction. It returns false if the claim had ended because its
-/// session expired: another consumer may have got the entry, or may still get it. If a reply is lost, the client finds
+/// session expired: another consumer may have got the entry, or may still get it. So it does if somebody has deleted the
+/// entry, and on zabd also if a new entry has its name by now. If a reply is lost, the client finds
 /// out what happened, so the caller gets no error if the connection comes back in time.
 class QueueClaim {
 public:
-    QueueClaim(const client::Handle& client, std::string entry_path, Messages messages, QueueLock lock);
+    QueueClaim(const client::Handle& client, std::string entry_path, Zxid czxid, Messages messages, QueueLock lock);
 
     [[nodiscard]] const Messages& messages() const { return messages_; }
     [[nodiscard]] const std::string& entry_path() const { return entry_path_; }
@@ -105,6 +106,7 @@ public:
 private:
     client::Handle client_;
     std::string entry_path_;
+    Zxid czxid_;
     Messages messages_;
     QueueLock lock_;
 };

@@ -236,7 +236,7 @@ private:
         const bool unclaimed = !paths.has_claims() || is_missing();
         if (unclaimed && entry.error != Errc::kNoNode) {
             throw_if(entry.error, child_of(paths.path, name));
-            seen.entry = FreeEntry{std::move(name), std::move(entry.data), entry.stat.version};
+            seen.entry = FreeEntry{std::move(name), std::move(entry.data), entry.stat};
         }
         seen.previous_is_free = index > 0 && !is_missing() && (!paths.has_claims() || is_missing());
         co_return seen;

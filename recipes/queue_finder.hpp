@@ -33,7 +33,7 @@ struct QueueLayout {
 struct FreeEntry {
     std::string name;
     std::string data;
-    std::int32_t version = 0;
+    client::Stat stat{};
 };
 
 struct QueueSight {

@@ -60,7 +60,7 @@ public:
                 continue;
             }
             const std::size_t clients = results[1].stat.num_children;
-            co_return QueueSight{.entry = FreeEntry{name, std::move(entry.data), entry.stat.version},
+            co_return QueueSight{.entry = FreeEntry{name, std::move(entry.data), entry.stat},
                                  .clients_in_line = clients,
                                  .has_enough = paths.form == QueueForm::kPriority && free_.size() > clients};
         }

@@ -6,7 +6,7 @@
 #include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
-#include "wire/place_request.hpp"
+#include "wire/contender_queue.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
@@ -539,8 +539,7 @@ TEST_CASE("a contender needs two requests for its turn, or four if it lists, and
         client::Multi probe;
         const auto created = co_await waiter.multi(probe.create("/probe"));
         const unsigned for_stat = created.at(0).stat.czxid == Zxid{} ? 1 : 0;  // as with ZooKeeper 3.8.0
-        const auto place = co_await waiter.place("/lock", "", {}, asio::use_awaitable);
-        const bool lists = wire::Decoder(place).get_int() != wire::kPlaceTag;
+        const bool lists = co_await is_zookeeper(waiter);
         const unsigned for_turn = lists ? 4 : 2;
         const auto before = waiter.counters();
         const auto answers = [&] { return waiter.counters().answers - before.answers - for_stat; };
@@ -591,7 +590,8 @@ TEST_CASE("the ancestors of a lock stay, unless they are to be containers", "[lo
         Lock tidy(client, "/orders/1/lock", {.container_parents = true});
         co_await usual.acquire();
         co_await tidy.acquire();
-        co_await until_children(client, "/kept/1", 0);
+        const bool keeps_path = co_await is_zookeeper(client);
+        co_await until_children(client, "/kept/1", keeps_path ? 1 : 0);
         co_await until_children(client, "/", 1);
         co_await expect(got(client.exists("/kept/1")), true);
     });

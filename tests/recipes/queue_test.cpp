@@ -329,6 +329,23 @@ TEST_CASE("an entry takes few requests, however many consumers wait or work", "[
     });
 }
 
+TEST_CASE("a claim does not finish the entry that has its name in a new queue", "[queue]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        QueueProducer producer(client, "/queue");
+        QueueConsumer consumer(client, "/queue");
+        co_await producer.put("old");
+        auto claim = co_await consumer.claim();
+        const bool ignores_czxids = co_await is_zookeeper(client);
+        co_await client.remove(claim.entry_path());
+        if (!ignores_czxids) co_await client.remove("/queue");
+        co_await producer.put("new");
+        co_await expect(claim.done(), false);
+        co_await expect(finish_one(consumer, true), "new");
+    });
+}
+
 TEST_CASE("a consumer lists a long queue once, although new entries arrive", "[queue]") {
     const auto form = GENERATE(QueueForm::kPlain, QueueForm::kPriority);
     const bool claims = GENERATE(false, true);

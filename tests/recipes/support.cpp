@@ -1,5 +1,7 @@
 #include "tests/recipes/support.hpp"
 
+#include "wire/place_request.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -71,6 +73,11 @@ asio::awaitable<void> until_idle(client::Handle client) {
         co_await client.sync("/");  // meanwhile their handlers run
         if (client.counters().requests == before + 2) co_return;
     }
+}
+
+asio::awaitable<bool> is_zookeeper(client::Handle client) {
+    const auto reply = co_await client.place("/", "", {}, asio::use_awaitable);
+    co_return wire::Decoder(reply).get_int() != wire::kPlaceTag;
 }
 
 asio::awaitable<void> until_children(client::Handle client, std::string path, std::size_t count) {

@@ -105,6 +105,9 @@ asio::awaitable<void> until_idle(client::Handle client);
 
 asio::awaitable<void> until_children(client::Handle client, std::string path, std::size_t count);
 
+/// Whether its server lacks zabd's extensions.
+asio::awaitable<bool> is_zookeeper(client::Handle client);
+
 /// Breaks the clients' connections in turn until the tasks have ended. The pause grows while `turns` stands still, so
 /// that a slow machine makes progress too.
 asio::awaitable<void> break_connections(std::vector<client::Handle> clients, const Tasks& tasks, const int& turns,
