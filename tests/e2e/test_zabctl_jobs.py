@@ -57,7 +57,8 @@ def test_up_to_max_commands_run_at_once(ask, server, base, layout):
         assert holds(ask, *lock[1:]) == [("a", True), ("b", True)]
         with started(server, *lock, "--id", "c", *WAITING) as third:
             await_message(third, "all 2 of its leases are held")
-            assert holds(ask, *lock[1:])[2] == ("c", False)
+            with started(server, *lock, "--id", "d", *WAITING):
+                eventually(lambda: holds(ask, *lock[1:])[2:] == [("c", False), ("d", False)])
             finish(first)
             assert third.stdout.readline() == b"runs\n"
 

@@ -337,7 +337,7 @@ class RunUnderLock : public Command {
         co_return listed;
     }
 
-    /// The oldest leases hold.
+    /// The oldest leases hold. The first client of the semaphore's lock has a lease already, with which it waits.
     asio::awaitable<std::vector<Listed>> list_semaphore(client::Handle client) const {
         auto recipe = semaphore(client);
         std::vector<Listed> listed;
@@ -345,7 +345,13 @@ class RunUnderLock : public Command {
         co_await add_tokens(client, leases_path(), listed);
         std::erase_if(listed, [](const Listed& lease) { return !lease.token; });
         std::ranges::sort(listed, {}, &Listed::token);
-        for (auto i = leases_max_.value_or(0); i < listed.size(); ++i) listed[i] = {.who = listed[i].who};
+        const auto oldest = listed.empty() ? std::nullopt : wire::parse_lease(listed.front().who.name);
+        const auto limit = oldest && oldest->limit ? *oldest->limit : leases_max_.value_or(0);
+        for (auto i = limit; i < listed.size(); ++i) listed[i] = {.who = listed[i].who};
+        recipes::Lock line(client, path_ + (flavor() == recipes::Flavor::kKazoo ? "-__lock__" : "/locks"));
+        auto waiting = co_await line.contenders();
+        for (auto& who : waiting | std::views::drop(listed.size() > limit ? 1 : 0))
+            listed.push_back({.who = std::move(who)});
         co_return listed;
     }
 
