@@ -27,10 +27,12 @@ std::string encode(NumberForm form, std::int64_t number, const std::string& path
 
 std::int64_t decode(NumberForm form, const std::string& data, const std::string& path) {
     const auto number = decode_number(form, data);
-    if (!number)
-        throw client::Failure(make_error_code(client::Errc::kMarshallingError),
-                              path + ": its data are not a number in the counter's form");
-    return *number;
+    if (number) return *number;
+    const auto* expected = form == NumberForm::kText  ? "decimal text"
+                           : form == NumberForm::kInt ? "4 bytes, big-endian"
+                                                      : "8 bytes, big-endian";
+    throw client::Failure(make_error_code(client::Errc::kMarshallingError),
+                          path + ": its data are not a number in the counter's form: " + expected);
 }
 
 template <std::signed_integral Number>

@@ -469,7 +469,8 @@ private:
 
 /// Members start together once `members` of them have arrived, and finish together once all have left. One object is
 /// one member: entering twice, leaving from outside, or two calls at a time fail with kBadArguments. If the session
-/// expires during enter(), that fails with kSessionExpired.
+/// expires during enter(), that fails with kSessionExpired. While a round is open, a further member enters it at once.
+/// A killed member keeps its round open until its session expires.
 class DoubleBarrier {
 public:
     DoubleBarrier(const Client& client, std::string path, std::size_t members, const std::vector<Acl>& acl = {});

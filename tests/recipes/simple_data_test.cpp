@@ -40,7 +40,8 @@ TEST_CASE("simple: a counter counts within its range", "[simple]") {
     CHECK(refusal_of([&] { counter.add(1); }) == Errc::kOutOfRange);
     client.set("/a/counter", "text");
     CHECK(refusal_of([&] { counter.get(); }) == Errc::kMarshallingError);
-    CHECK_THROWS_WITH(counter.get(), "/a/counter: its data are not a number in the counter's form");
+    CHECK_THROWS_WITH(counter.get(),
+                      "/a/counter: its data are not a number in the counter's form: 8 bytes, big-endian");
 }
 
 TEST_CASE("simple: threads share a queue, and an entry stays until it is done", "[simple]") {
