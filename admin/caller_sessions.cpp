@@ -379,7 +379,8 @@ asio::awaitable<CallerClient> CallerSessions::attach_for(const Call& call, std::
         auto made = connect(
             call.caller, {.session_timeout = secret.timeout, .session = secret.session, .renew_session = false}, flags);
         static_cast<void>(made->session());  // from now on its destructor leaves the session open
-        owner = attachments_->add(wish.session, {wish.credentials, std::move(place), flags, std::move(made)}, turn);
+        owner =
+            attachments_->add(wish.session, {wish.credentials, std::exchange(place, {}), flags, std::move(made)}, turn);
     }
     if (owner->state() == client::State::kConnected) co_return owner;
     const auto [error] = co_await owner->connected(kOperationMax, kAsValue);

@@ -26,6 +26,7 @@ template <class Result, class Request>
 boost::asio::awaitable<Replies<Result>> in_flight(std::size_t count, const Request& request) {
     namespace asio = boost::asio;
     std::vector<decltype(request(count))> calls;
+    calls.reserve(count);
     for (std::size_t i = 0; i < count; ++i) calls.push_back(request(i));
     auto group = asio::experimental::make_parallel_group(std::move(calls));
     auto [order, errors, results] = co_await group.async_wait(asio::experimental::wait_for_all(), asio::use_awaitable);

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+from collections.abc import Iterator
 from typing import Any
 
 import harness
@@ -42,7 +43,7 @@ class BadDiskEnsemble(Ensemble):
 
 
 @contextlib.contextmanager
-def hanging_syncs(delay):
+def hanging_syncs(delay: pathlib.Path) -> Iterator[None]:
     """The shim reads the file before each sync. A pipe in its place holds it until the end of the block."""
     pipe = delay.with_name("pipe")
     os.mkfifo(pipe)

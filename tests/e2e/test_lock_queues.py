@@ -1,5 +1,5 @@
-"""Our contenders wait in the members, between kazoo's, while these members are disturbed. Nobody is forgotten, and the lock
-never has two holders (tests/recipes/contender.cpp)."""
+"""Our contenders wait in the members, between kazoo's, while these members are disturbed. Nobody is forgotten,
+and the lock never has two holders (tests/recipes/contender.cpp)."""
 
 import os
 import re
