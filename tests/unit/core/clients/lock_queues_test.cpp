@@ -91,7 +91,8 @@ TEST_CASE("a wait is judged at the end of a transaction", "[core][lock-queues]")
         CHECK(scene.events() == Events{{own, wire::kLockGranted}});
     }
     SECTION("the waiter is deleted too, or its twin") {
-        scene.change({holder, GENERATE_COPY(own, twin)});
+        const bool of_twin = GENERATE(false, true);
+        scene.change({holder, of_twin ? twin : own});
         CHECK(scene.events() == Events{{own, wire::kPlaceChanged}});
     }
     SECTION("Curator and kazoo have both arrived") {
