@@ -293,13 +293,11 @@ TEST_CASE("claims lose nothing over bad connections", "[queue]") {
     });
 }
 
-TEST_CASE("an entry takes few requests, however many consumers wait or work", "[queue]") {
+void check_few_requests(QueueForm form, bool claims) {
     constexpr int kConsumers = 30;
     constexpr int kEntries = 150;
-    const auto form = GENERATE(QueueForm::kPlain, QueueForm::kPriority);
-    const bool claims = GENERATE(false, true);
     const bool backlog = GENERATE(false, true);
-    CAPTURE(static_cast<int>(form), claims, backlog);
+    CAPTURE(backlog);
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto producer = co_await site.connect();
@@ -327,6 +325,22 @@ TEST_CASE("an entry takes few requests, however many consumers wait or work", "[
         for (const auto& client : clients) requests += client.counters().requests;
         CHECK(requests / finished < 25);  // a race takes at least one of each consumer
     });
+}
+
+TEST_CASE("to take an entry needs few requests, however many consumers wait or work", "[queue]") {
+    check_few_requests(QueueForm::kPlain, false);
+}
+
+TEST_CASE("to claim an entry needs few requests, however many consumers wait or work", "[queue]") {
+    check_few_requests(QueueForm::kPlain, true);
+}
+
+TEST_CASE("to take an entry by priority needs few requests, however many consumers wait or work", "[queue]") {
+    check_few_requests(QueueForm::kPriority, false);
+}
+
+TEST_CASE("to claim an entry by priority needs few requests, however many consumers wait or work", "[queue]") {
+    check_few_requests(QueueForm::kPriority, true);
 }
 
 TEST_CASE("a claim does not finish the entry that has its name in a new queue", "[queue]") {
