@@ -9,6 +9,7 @@
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "core/inspect/inspect.hpp"
+#include "recipes/attempts.hpp"
 #include "wire/jute.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -105,11 +106,6 @@ asio::awaitable<void> await_grant(const Call& call, Ticket& ticket, Clock::time_
         if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
         co_await exchange.wait_until(deadline);
     }
-}
-
-asio::awaitable<void> pause_for(client::Millis duration) {
-    asio::steady_timer pause(co_await asio::this_coro::executor, duration);
-    co_await pause.async_wait(kAsValue);
 }
 
 /// The server checks a new session's identities and tenant limits at its first request. That request should not be a
@@ -291,7 +287,7 @@ asio::awaitable<server::SessionAnswer> CallerSessions::call_core(const Caller& c
         });
         co_await std::move(calling);
         if (answer.connected || Clock::now() + pause >= deadline) co_return answer;
-        co_await pause_for(pause);
+        co_await recipes::pause_for(pause);
     }
 }
 
@@ -348,7 +344,7 @@ asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secr
         resumed = true;
         const bool open = co_await is_open(secret.session.id);
         if (!open) co_return true;
-        co_await pause_for(kPause);
+        co_await recipes::pause_for(kPause);
     }
     if (!resumed) fail_not_serving(kNotConfirmed);
     throw RequestFailed{error_reply(504, "Timeout", "the session did not end in time: try again")};

@@ -55,7 +55,7 @@ asio::awaitable<ChangeMark> await_change(Services& services, const Call& call, W
     using enum NodeWait::Outcome;
     const auto deadline = Clock::now() + limit;
     NodeWait wait(services, call.request, http::Capacity::Use::kWaitingRead);
-    wait.watch({znode_path(call)}, watched);
+    wait.watch(znode_path(call), watched);
     for (bool over = limit.count() == 0;;) {
         const auto state = co_await state_of_node(services, call, watched);
         if (state.error != wire::ErrorCode::kOk) throw RequestFailed{error_reply(state.error, znode_path(call))};

@@ -2,6 +2,7 @@
 
 #include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
+#include "base/assert.hpp"
 
 #include <fmt/format.h>
 
@@ -10,11 +11,10 @@
 
 namespace zabd::admin {
 
-void NodeWait::watch(std::vector<std::string> paths, WaitsFor watched) {
-    paths_ = std::move(paths);
+void NodeWait::watch(std::string path, WaitsFor watched) {
+    ZABD_ASSERT(!subscribed_);
+    path_ = std::move(path);
     watched_ = watched;
-    subscriptions_.clear();
-    subscribed_ = false;
 }
 
 void NodeWait::subscribe() {
@@ -25,8 +25,7 @@ void NodeWait::subscribe() {
         };
         if (events->missed || std::ranges::any_of(events->list, matters)) exchange->wake();
     };
-    for (const auto& path : paths_)
-        subscriptions_.push_back(services_.watches.subscribe(path, core::WatchScope::kNode, listener));
+    if (path_) subscription_ = services_.watches.subscribe(*path_, core::WatchScope::kNode, listener);
     role_entry_ = services_.role_waiters.add(request_);
 }
 

@@ -1,7 +1,7 @@
-// One request's wait for a change of some nodes: a long poll, or a request for a lock, which names no node and
+// One request's wait for a change of a node: a long poll, or a request for a lock, which names no node and
 // wakes its exchange itself.
 //
-// Use       Look at the nodes with a query. While they are not as wanted, call next() and look again. A request that
+// Use       Look at the node with a query. While it is not as wanted, call next() and look again. A request that
 //           never calls it takes no permit and sets no watch.
 // Errors    If this member loses its quorum and does not soon join another, next() throws RequestFailed.
 // Threads   Used on the admin thread only.
@@ -12,9 +12,9 @@
 #include "admin/waiting/wait_list.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace zabd::admin {
 
@@ -38,8 +38,8 @@ public:
     NodeWait(Services& services, const http::Request& request, http::Capacity::Use use)
         : services_(services), request_(request), use_(use) {}
 
-    /// Replaces the nodes. The permit is kept.
-    void watch(std::vector<std::string> paths, WaitsFor watched);
+    /// Call it before the first next().
+    void watch(std::string path, WaitsFor watched);
     [[nodiscard]] boost::asio::awaitable<Outcome> next(http::Exchange::Clock::time_point deadline);
 
 private:
@@ -48,12 +48,12 @@ private:
     Services& services_;
     const http::Request& request_;
     http::Capacity::Use use_;
-    std::vector<std::string> paths_;
+    std::optional<std::string> path_;
     WaitsFor watched_ = WaitsFor::kData;
     bool subscribed_ = false;
     http::Permit permit_;
     WaitList::Entry role_entry_;
-    std::vector<NodeWatches::Subscription> subscriptions_;
+    NodeWatches::Subscription subscription_;
 };
 
 [[nodiscard]] http::Response too_many_waiting_reply(const http::Capacity& capacity,
