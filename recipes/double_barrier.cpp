@@ -65,19 +65,14 @@ asio::awaitable<DoubleBarrier::Sight> DoubleBarrier::look(std::string_view membe
     client::MultiRead reads;
     reads.get(path_).get(ready_path_);
     if (!member.empty()) reads.children(child_of(path_, member));
-    for (;;) {
-        auto [error, nodes] = co_await client_.multi_read(reads, {}, as_value);
-        if (co_await retry_in_new_session(client_, error, deadline)) continue;
-        throw_if(error, path_);
-        if (nodes.size() != reads.size()) fail(Errc::kMarshallingError, path_);
-        for (const auto& node : nodes)
-            if (node.error != Errc::kNoNode) throw_if(node.error, path_);
-        Sight sight;
-        if (!nodes[0].error) sight.path = nodes[0].stat;
-        if (!nodes[1].error) sight.ready = client::NodeData{std::move(nodes[1].data), nodes[1].stat};
-        sight.has_member = !member.empty() && !nodes[2].error;
-        co_return sight;
-    }
+    auto nodes = co_await read_at_one_moment(client_, std::move(reads), path_, deadline);
+    for (const auto& node : nodes)
+        if (node.error != Errc::kNoNode) throw_if(node.error, path_);
+    Sight sight;
+    if (!nodes[0].error) sight.path = nodes[0].stat;
+    if (!nodes[1].error) sight.ready = client::NodeData{std::move(nodes[1].data), nodes[1].stat};
+    sight.has_member = !member.empty() && !nodes[2].error;
+    co_return sight;
 }
 
 asio::awaitable<DoubleBarrier::Names> DoubleBarrier::list_members(Deadline deadline) {

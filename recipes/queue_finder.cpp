@@ -2,6 +2,7 @@
 
 #include "recipes/attempts.hpp"
 #include "recipes/paths.hpp"
+#include "recipes/read_together.hpp"
 
 namespace zabd::recipes {
 
@@ -36,13 +37,7 @@ asio::awaitable<client::Children> EntryFinder::list_below(std::string path, Dead
 }
 
 asio::awaitable<std::vector<client::MultiReadResult>> EntryFinder::read(client::MultiRead reads, Deadline deadline) {
-    for (;;) {
-        auto [error, results] = co_await client_.multi_read(reads, {}, as_value);
-        if (co_await retry_in_new_session(client_, error, deadline)) continue;
-        throw_if(error, layout_.path);
-        if (results.size() != reads.size()) fail(Errc::kMarshallingError, layout_.path);
-        co_return std::move(results);
-    }
+    return read_at_one_moment(client_, std::move(reads), layout_.path, deadline);
 }
 
 }  // namespace zabd::recipes

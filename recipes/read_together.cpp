@@ -64,6 +64,17 @@ asio::awaitable<std::vector<std::optional<client::Stat>>> exists_together(client
     co_return stats;
 }
 
+asio::awaitable<std::vector<client::MultiReadResult>> read_at_one_moment(client::Handle client, client::MultiRead reads,
+                                                                         std::string path, Deadline deadline) {
+    for (;;) {
+        auto [error, results] = co_await client.multi_read(reads, {}, as_value);
+        if (co_await retry_in_new_session(client, error, deadline)) continue;
+        throw_if(error, path);
+        if (results.size() != reads.size()) fail(Errc::kMarshallingError, path);
+        co_return std::move(results);
+    }
+}
+
 std::vector<std::string> children_of(const std::string& parent, const std::vector<std::string>& names) {
     std::vector<std::string> paths;
     paths.reserve(names.size());

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "client/client.hpp"
+#include "recipes/waiting.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -22,6 +23,12 @@ boost::asio::awaitable<std::vector<std::optional<client::NodeData>>> get_togethe
 /// The Stat alone, for nodes whose data may be large or unreadable. A request for each node, hundreds in a round trip.
 boost::asio::awaitable<std::vector<std::optional<client::Stat>>> exists_together(client::Handle client,
                                                                                  std::vector<std::string> paths);
+
+/// Unlike the above, one request whose results are all of the same moment, each with its own error. It is repeated as
+/// retry_in_new_session() allows. `path` is for the text of a failure.
+boost::asio::awaitable<std::vector<client::MultiReadResult>> read_at_one_moment(client::Handle client,
+                                                                                client::MultiRead reads,
+                                                                                std::string path, Deadline deadline);
 
 /// The paths of these children of `parent`.
 [[nodiscard]] std::vector<std::string> children_of(const std::string& parent, const std::vector<std::string>& names);
