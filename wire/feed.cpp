@@ -1,0 +1,30 @@
+#include "wire/feed.hpp"
+
+#include "base/number.hpp"
+#include "base/text.hpp"
+
+namespace zabd::wire {
+
+std::string position_text(Position position) {
+    const auto zxid = hex(position.zxid);
+    return position.history == HistoryId::kNone ? zxid : history_text(position.history) + "-" + zxid;
+}
+
+std::optional<Position> parse_position(std::string_view text) {
+    const auto dash = text.find('-');
+    const bool has_history = dash != std::string_view::npos;
+    const auto history = has_history ? parse_history(text.substr(0, dash)) : HistoryId::kNone;
+    const auto zxid = parse_hex(has_history ? text.substr(dash + 1) : text);
+    if (!history || !zxid) return std::nullopt;
+    return Position{*history, Zxid{*zxid}};
+}
+
+std::string_view relative_path(std::string_view root, std::string_view path) {
+    return root == "/" && path != root ? path : path.substr(root.size());
+}
+
+std::string absolute_path(std::string_view root, std::string_view relative) {
+    return std::string(root == "/" && !relative.empty() ? "" : root).append(relative);
+}
+
+}  // namespace zabd::wire
