@@ -22,6 +22,7 @@ std::string_view name_of(znode::WatchKind kind) {
         case znode::WatchKind::kPersistent: return "persistent";
         case znode::WatchKind::kPersistentRecursive: return "recursive";
         case znode::WatchKind::kLock: return "lock";
+        case znode::WatchKind::kFeed: return "feed";
     }
     return "data";
 }

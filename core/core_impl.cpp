@@ -26,6 +26,7 @@ CoreImpl::CoreImpl(const Options& options, Recovered recovered)
           [this](std::string_view txn, Outputs& out) {
               router_.applying(txn.size());
               clients_.order().answer_before(txn, out);
+              clients_.snapshots().applying(txn);
           },
           [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
@@ -189,6 +190,10 @@ void CoreImpl::on(const LogRecovered& recovered, Outputs& out) {
     pipeline_.on(recovered, out);
 }
 
+void CoreImpl::on(const LogRead& read, Outputs& out) {
+    read.tag == CommittedLog::kReadTag ? clients_.feeds().on(read, out) : pipeline_.step_zab(read, out);
+}
+
 void CoreImpl::on(const PeerBytes& bytes, Outputs& out) {
     peers_.on(bytes, out);
     const auto received = peers_.snapshot_memory_bytes();
@@ -236,6 +241,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
         router_.stop_serving();
         sessions_.stop_serving();
         clients_.handshakes().leader_lost();
+        clients_.feeds().interrupt_all();
         read_barriers_.leader_lost();
         reaper_.leader_lost();
     }

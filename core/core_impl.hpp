@@ -67,6 +67,7 @@ struct CoreImpl {
     void on(const PeerBytes& bytes, Outputs& out);
     void on(const OneOf<StorageInputs> auto& input, Outputs& out) { pipeline_.on(input, out); }
     void on(const LogRecovered& recovered, Outputs& out);
+    void on(const LogRead& read, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const Backpressure& pressure, Outputs&) { router_.on(pressure); }
     void on(const FilesChecked& checked, Outputs&) { election_.on(checked); }

@@ -56,12 +56,16 @@ struct ClientOpened {
     /// Of a client inside this process, which the shell has authenticated. Empty: it has only its address so far.
     std::span<const wire::Id> identities{};
 };
-/// A client without a session that makes one read (clients/lookups.hpp). LookupAnswered ends it: no other input may
-/// name its connection.
+/// A client without a session that makes one read (clients/lookups.hpp). LookupAnswered ends it. No other input may
+/// name its connection, except EndLookupWait.
 struct Lookup {
     ClientOpened client;
     TreeQuery query;
     bool continues = false;  // it continues an earlier lookup, so it is never refused
+};
+/// See SubtreeQuery::waits. No effect if the lookup is answered already.
+struct EndLookupWait {
+    ConnectionId connection;
 };
 /// Answered by ReadBarrierEnded (ensemble/read_barriers.hpp).
 struct ReadBarrier {};
@@ -117,9 +121,9 @@ struct ClientInherited {
     ClientImage image;
 };
 
-using ClientInputs =
-    TypeGroup<ClientOpened, Lookup, ReadBarrier, SetSharedWatch, ClientCertificate, ClientFrame, SaslTokenChecked,
-              SentToClient, SendBuffersFull, HotRestarting, ClientUnread, ClientClosed, ClientInherited>;
+using ClientInputs = TypeGroup<ClientOpened, Lookup, EndLookupWait, ReadBarrier, SetSharedWatch, ClientCertificate,
+                               ClientFrame, SaslTokenChecked, SentToClient, SendBuffersFull, HotRestarting,
+                               ClientUnread, ClientClosed, ClientInherited>;
 
 // --- storage: disk and memory ----------------------------------------------------------------------------------------
 

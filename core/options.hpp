@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "session/options.hpp"
+#include "wire/feed.hpp"
 #include "wire/keeper.hpp"
 #include "zab/options.hpp"
 #include "znode/limit_rules.hpp"
@@ -55,6 +56,8 @@ struct Options {
     std::size_t watches_max = 1 << 20;             // per connection
     /// Recent watch events, kept for clients with persistent watches that reconnect. 0: none.
     std::size_t event_history_bytes_max = 8 << 20;
+    std::size_t feed_window_bytes = wire::kFeedWindowBytes;
+    std::size_t snapshot_page_bytes = 256 << 10;
     bool audit = false;      // report clients' changes as Audited
     Millis slow_request{0};  // report requests that take at least this long, with their stages (Event); 0: none
     bool linearizable_reads = false;  // a quorum confirms every read, as if the client had sent a sync before it

@@ -143,9 +143,11 @@ private:
             shells_.clients_.connect(client, std::move(socket));
         }
         void disconnect(ConnectionId connection) override { shells_.clients_.server().close_after_send(connection); }
-        void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
-            shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
+        ConnectionId look_up(const LocalClient& client, core::TreeQuery query, bool continues,
+                             LookupHandler handler) override {
+            return shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
         }
+        void end_wait(ConnectionId lookup) override { shells_.clients_.end_wait(lookup); }
         void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler) override {
             shells_.clients_.call_session(client, call, std::move(handler));
         }

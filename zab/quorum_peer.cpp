@@ -626,7 +626,7 @@ std::optional<ServerId> QuorumPeer::learner_with_fixed_members() const {
 }
 
 const HardState& QuorumPeer::hard_state() const { return impl_->replica.hard_state(); }
-const LogRecord* QuorumPeer::record_after(Zxid zxid) const { return impl_->replica.history().next(zxid); }
+const History& QuorumPeer::history() const { return impl_->replica.history(); }
 Zxid QuorumPeer::zxid_proposed() const { return impl_->replica.history().last(); }
 Zxid QuorumPeer::zxid_durable() const { return impl_->replica.durable(); }
 Zxid QuorumPeer::zxid_committed() const { return impl_->replica.committed(); }

@@ -16,6 +16,7 @@
 #include "base/time.hpp"
 #include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
+#include "zab/history.hpp"
 #include "zab/lag.hpp"
 #include "zab/learner_status.hpp"
 #include "zab/options.hpp"
@@ -84,8 +85,7 @@ public:
     /// The leader we follow, or ourselves; nullopt while looking.
     [[nodiscard]] std::optional<ServerId> leader() const;
     [[nodiscard]] const HardState& hard_state() const;
-    /// As History::next().
-    [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
+    [[nodiscard]] const History& history() const;
     [[nodiscard]] const ConfigurationTracker& members() const;
     [[nodiscard]] const PeerReports& peer_reports() const;
     [[nodiscard]] const RoundTrips& round_trips() const;

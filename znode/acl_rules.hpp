@@ -44,6 +44,7 @@ public:
 
     /// Results are kept by the address of `list`, so it has to stay there unchanged as long as this is used.
     [[nodiscard]] bool allow(const wire::AclList& list, std::int32_t wanted);
+    [[nodiscard]] Identities identities() const { return identities_; }
 
 private:
     struct Index {

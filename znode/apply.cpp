@@ -122,6 +122,28 @@ std::optional<std::vector<TypedOperation>> decode_multi(std::string_view body, S
     return operations;
 }
 
+bool has_failed(const std::vector<TypedOperation>& operations) {
+    return std::ranges::any_of(
+        operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
+}
+
+void add_effects(Operation& operation, std::vector<Effect>& effects) {
+    using enum Effect::Kind;
+    if (auto* create = std::get_if<CreateNode>(&operation)) {
+        effects.push_back({kCreate, create->txn.path, create->txn.data, 0, create->owner, std::move(create->txn.acl)});
+    } else if (const auto* set = std::get_if<wire::SetDataTxn>(&operation)) {
+        effects.push_back({kSetData, set->path, set->data, set->version});
+    } else if (const auto* removal = std::get_if<wire::DeleteTxn>(&operation)) {
+        effects.push_back({kDelete, removal->path});
+    } else if (const auto* acl = std::get_if<wire::SetAclTxn>(&operation)) {
+        effects.push_back({kSetAcl, acl->path});
+    } else if (const auto* close = std::get_if<wire::CloseSessionTxn>(&operation)) {
+        for (const auto path : close->ephemerals) effects.push_back({kDelete, path});
+    } else if (std::holds_alternative<CloseWithoutList>(operation)) {
+        effects.push_back({kEndSession});
+    }
+}
+
 // --- Applying --------------------------------------------------------------------------------------------------------
 
 void prefetch_nodes(const std::vector<TypedOperation>& operations, const Tree& tree) {
@@ -412,6 +434,19 @@ bool decodes(const wire::TxnHeader& header, std::string_view body) {
     return decode_alone(header.type, body, header.session).has_value();
 }
 
+wire::TxnHeader read_effects(std::string_view txn, std::vector<Effect>& effects) {
+    effects.clear();
+    wire::Decoder in(txn);
+    wire::TxnHeader header;
+    wire::decode(in, header);
+    if (header.type != OpCode::kMulti) {
+        if (auto operation = decode_alone(header.type, in.rest(), header.session)) add_effects(*operation, effects);
+    } else if (auto operations = decode_multi(in.rest(), header.session); operations && !has_failed(*operations)) {
+        for (auto& entry : *operations) add_effects(entry.operation, effects);
+    }
+    return header;
+}
+
 bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, ApplyMode mode,
            Author author) {
     changes.clear();
@@ -419,9 +454,7 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
         const auto operations = decode_multi(body, header.session);
         if (!operations) return false;
         TxnApplier applier(header, body, state, changes, mode, author);
-        const bool failed = std::ranges::any_of(
-            *operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
-        if (failed) {
+        if (has_failed(*operations)) {
             applier.report_errors(*operations);
             ZABD_ASSERT(changes.nodes.empty());
         } else {

@@ -59,6 +59,20 @@ struct Changes {
 /// Whether the bytes decode as a transaction. It may still be inapplicable to the state.
 [[nodiscard]] bool decodes(const wire::TxnHeader& header, std::string_view body);
 
+/// What a transaction does to one node, as far as its own bytes tell.
+struct Effect {
+    /// kEndSession has no path: it deletes all ephemerals of a session, and does not list them.
+    enum class Kind : std::uint8_t { kCreate, kSetData, kDelete, kSetAcl, kEndSession };
+    Kind kind{};
+    std::string_view path{};
+    wire::NullableBuffer data{};
+    std::int32_t version = 0;  // kSetData
+    std::int64_t owner = 0;    // kCreate
+    wire::AclList acl{};       // kCreate; may be empty for the open one
+};
+/// Replaces `effects` by those of a transaction that decodes, in order. They point into `txn`.
+wire::TxnHeader read_effects(std::string_view txn, std::vector<Effect>& effects);
+
 /// What apply() may assume about the tree.
 enum class ApplyMode : std::uint8_t {
     kExact,  // the tree is as the previous transaction left it

@@ -20,9 +20,9 @@ constexpr std::uint8_t kChild = bit(WatchKind::kChild);
 constexpr std::uint8_t kPersistent = bit(WatchKind::kPersistent);
 constexpr std::uint8_t kRecursive = bit(WatchKind::kPersistentRecursive);
 constexpr std::uint8_t kLock = bit(WatchKind::kLock);
-constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive | kLock;
+constexpr std::uint8_t kFeed = bit(WatchKind::kFeed);
+constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive | kLock | kFeed;
 constexpr std::uint8_t kChildTable = kChild | kPersistent;
-constexpr std::uint8_t kAll = kDataTable | kChildTable;
 
 // In memory, with spare capacity and the allocator's overhead.
 constexpr std::size_t kWatchedPathBytes = 120;
@@ -42,7 +42,7 @@ std::uint8_t kinds_of(WatcherType type) {
     switch (type) {
         case WatcherType::kChildren: return kChild;
         case WatcherType::kData: return kData;
-        case WatcherType::kAny: return kAll;
+        case WatcherType::kAny: return kData | kChild | kPersistent | kRecursive | kLock;
         case WatcherType::kPersistent: return kPersistent;
         case WatcherType::kPersistentRecursive: return kRecursive;
     }
@@ -142,11 +142,17 @@ bool Watches::has(std::string_view path, ConnectionId connection, WatcherType ty
 
 bool Watches::remove(std::string_view path, ConnectionId connection, WatcherType type) {
     if (!has(path, connection, type)) return false;
+    remove_kinds(path, connection, kinds_of(type));
+    return true;
+}
+
+void Watches::remove(const Watch& watch) { remove_kinds(watch.path, watch.connection, bit(watch.kind)); }
+
+void Watches::remove_kinds(std::string_view path, ConnectionId connection, Kinds kinds) {
     const auto slot = slot_of(path);
     auto& watcher = *position(paths_[slot].watchers, connection);
-    change_kinds(slot, watcher, watcher.kinds & static_cast<Kinds>(~kinds_of(type)));
+    change_kinds(slot, watcher, watcher.kinds & static_cast<Kinds>(~kinds));
     sweep(slot);
-    return true;
 }
 
 std::size_t Watches::remove_some(ConnectionId connection, std::size_t paths_max) {
@@ -258,7 +264,7 @@ void Watches::for_each_of(ConnectionId connection, std::size_t from, std::size_t
         const auto& path = paths_[slots[i]];
         const auto watcher = position(path.watchers, connection);
         std::vector<WatchKind> kinds;
-        for (const auto kind : {kData, kChild, kPersistent, kPersistentRecursive, WatchKind::kLock})
+        for (const auto kind : {kData, kChild, kPersistent, kPersistentRecursive, WatchKind::kLock, WatchKind::kFeed})
             if ((watcher->kinds & bit(kind)) != 0) kinds.push_back(kind);
         visit(path.text, kinds);
     }

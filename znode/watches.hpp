@@ -3,7 +3,8 @@
 // Standard watches are in one of two tables, data (getData, exists) or child (getChildren), and fire once. Persistent
 // watches are in both tables. Persistent recursive watches see the path and all below it, but never
 // kNodeChildrenChanged. A lock watch is in the data table, and fires once, but not for a change of its node
-// (wire/place_request.hpp). One path can have watches of several kinds.
+// (wire/place_request.hpp). A feed is in the data table only to be counted: it never fires, and no WatcherType means
+// it. One path can have watches of several kinds.
 //
 // Order     The watchers of a path are in ascending order of connections: the same inputs give the same output.
 // Bounds    The caller limits the number of watches, and removes those of a connection that has gone.
@@ -34,7 +35,7 @@
 
 namespace zabd::znode {
 
-enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRecursive, kLock };
+enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRecursive, kLock, kFeed };
 
 /// Running counts of the entries in a table of paths, for a few chosen subtrees. Limits of tenants need them.
 ///
@@ -119,6 +120,8 @@ public:
     [[nodiscard]] bool has(std::string_view path, ConnectionId connection, wire::WatcherType type) const;
     /// False if there was none.
     bool remove(std::string_view path, ConnectionId connection, wire::WatcherType type);
+    /// It must exist.
+    void remove(const Watch& watch);
     /// Removes the connection's watches of up to `paths_max` paths, and returns how many these were.
     std::size_t remove_some(ConnectionId connection, std::size_t paths_max);
 
@@ -158,7 +161,7 @@ private:
     struct Path {
         std::string text;
         std::vector<Watcher> watchers;           // empty: the slot is free
-        std::array<std::uint32_t, 5> by_kind{};  // how many watchers have each WatchKind
+        std::array<std::uint32_t, 6> by_kind{};  // how many watchers have each WatchKind
         std::uint32_t tombstones = 0;            // among `watchers`
         Slot next_free = kNoSlot;
 
@@ -176,6 +179,7 @@ private:
     void change_kinds(Slot slot, Watcher& watcher, Kinds kinds);
     void count_kinds(Slot slot, Owner& owner, Kinds before, Kinds after);
     /// Removes tombstones if there are many. Invalidates references to the path and its watchers.
+    void remove_kinds(std::string_view path, ConnectionId connection, Kinds kinds);
     void sweep(Slot slot);
 
     StableArray<Path> paths_;

@@ -19,7 +19,8 @@ std::vector<std::string> Client::identity_names(std::size_t max) const {
 
 std::optional<ClientImage> Client::image() const {
     const bool settled = phase == Phase::kNew || (phase == Phase::kOpen && !connected_read_only);
-    if (!settled || queued() != 0 || unsent.has_events() || login != Login::kNone) return std::nullopt;
+    if (!settled || queued() != 0 || unsent.has_events() || !due_feeds.empty() || login != Login::kNone)
+        return std::nullopt;
     return ClientImage{.address = status.address,
                        .port = status.port,
                        .established_ms = static_cast<std::int64_t>(status.established),

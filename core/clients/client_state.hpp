@@ -220,16 +220,18 @@ struct Client {
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
 
-    std::unique_ptr<WideXids> wide_xids;      // null unless its connect request has asked for them
-    std::unique_ptr<const TreeQuery> lookup;  // all that this client asks for (lookups.hpp). It stays kNew meanwhile
+    std::unique_ptr<WideXids> wide_xids;  // null unless its connect request has asked for them
+    std::unique_ptr<TreeQuery> lookup;    // all that this client asks for (lookups.hpp). It stays kNew meanwhile
     HeldFrames held;
     PendingRequests pending;
     Unsent unsent;
+    Ring<std::int64_t, 4> due_feeds;  // ids of those that want a turn. Only Feeds changes it
     TurnTicket turn;
 
     ConnectionStatus status;  // what the four-letter word cons prints; updated with each request
 
     [[nodiscard]] std::size_t queued() const { return pending.size() + held.size(); }
+    [[nodiscard]] bool wants_turn() const { return !held.empty() || unsent.has_events() || !due_feeds.empty(); }
     /// The first `max` identities without their secrets, such as "sasl:bob".
     [[nodiscard]] std::vector<std::string> identity_names(std::size_t max) const;
     [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {

@@ -24,8 +24,11 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       watches_(core, watch_table_, tenants_),
       lock_queues_(core, watches_),
       replay_buffer_(core.options.event_history_bytes_max, core.zxid_applied()),
-      reader_(core, watches_, lock_queues_, replay_buffer_, loads_, replies_),
-      lookups_(core, tenants_, loads_, replies_),
+      feeds_(core, {role, connections_, scheduler_, replies_, tenants_, watches_, replay_buffer_}),
+      snapshots_(core, tenants_),
+      subtrees_(feeds_, snapshots_),
+      reader_(core, watches_, lock_queues_, subtrees_, replay_buffer_, loads_, replies_),
+      lookups_(core, tenants_, loads_, replies_, subtrees_, feeds_),
       availability_(core, role),
       authentication_(core, replies_, audit_),
       order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
@@ -100,8 +103,8 @@ bool Clients::serve_woken_clients(Outputs& out) {
 
 bool Clients::serve_client(Client& client, Outputs& out) {
     if (client.lookup) {
-        lookups_.serve(client, out);
-        return false;
+        if (client.phase != Client::Phase::kClosing) lookups_.serve(client, out);
+        return client.phase != Client::Phase::kClosing && !client.due_feeds.empty();
     }
     if (!client.pending.empty() && !order_.answer_ready(client, out)) return true;
     do {
@@ -110,17 +113,18 @@ bool Clients::serve_client(Client& client, Outputs& out) {
             replies_.send_some_events(client, out);
             continue;
         }
+        const bool fed = !client.due_feeds.empty() && feeds_.send_next(client, out);
         auto held = admission_.admit_held(client, out);
         if (!held && client.held.has_ping() && dispatcher_.ping_may_overtake(client, out))
             held = admission_.take_ping(client);
-        if (!held) return false;
-        dispatcher_.execute(client, held->frame, held->since, out);
+        if (held) dispatcher_.execute(client, held->frame, held->since, out);
+        if (!held && (!fed || client.due_feeds.empty())) return false;
     } while (sharing_.turn_continues());
-    return client.unsent.has_events() || !client.held.empty();
+    return client.wants_turn();
 }
 
 void Clients::wake_if_waiting(Client& client) {
-    if (!client.held.empty() || client.unsent.has_events()) scheduler_.wake(client);
+    if (client.wants_turn()) scheduler_.wake(client);
 }
 
 void Clients::release_closed(Outputs& out) {
@@ -129,6 +133,8 @@ void Clients::release_closed(Outputs& out) {
         admission_.release(client);
         order_.release(client, out);
         availability_.forget(connection);
+        feeds_.drop(connection);
+        snapshots_.drop(connection);
         watches_.drop(connection);
         tenants_.leave(connection);
         if (client.lookup) connections_.remove(client);
@@ -171,13 +177,13 @@ void Clients::on(const ClientOpened& opened, Outputs&) {
 
 void Clients::on(const Lookup& lookup, Outputs& out) {
     on(lookup.client, out);
-    ++core_.status.traffic.received;
     auto& client = connections_.at(lookup.client.connection);
-    client.lookup = std::make_unique<TreeQuery>(lookup.query);
-    if (lookup.continues) lookups_.reserve_place(client);
-    client.heard = core_.now.monotonic;
-    client.timeout = core_.options.sessions.timeout_max;  // a throttled client is woken after a third of its timeout
+    lookups_.begin(client, lookup);
     scheduler_.wake(client);
+}
+
+void Clients::on(const EndLookupWait& end, Outputs&) {
+    if (auto* client = connections_.find(end.connection)) lookups_.end_wait(*client);
 }
 
 void Clients::on(const ClientCertificate& certificate, Outputs&) {
@@ -215,6 +221,7 @@ void Clients::on(const HotRestarting& restart, Outputs&) {
     admission_.set_hot_restarting(restart.now);
     replies_.set_hot_restarting(restart.now);
     lock_queues_.set_hot_restarting(restart.now);
+    feeds_.set_hot_restarting(restart.now);
     queue_lock_events(core_.zxid_applied());
     for (auto& [id, client] : connections_.all()) wake_if_waiting(client);
 }
@@ -271,6 +278,7 @@ void Clients::on(const ClientInherited& inherited, Outputs& out) {
 // --- the state changes -----------------------------------------------------------------------------------------------
 
 void Clients::remember_events(const Applied& applied) {
+    feeds_.applied(applied);
     if (!applied.exact) return replay_buffer_.skip_to(applied.header.zxid);
     replay_buffer_.add(applied.header.zxid, core_.machine().changes().triggers, core_.machine().state().acls);
 }
@@ -300,6 +308,8 @@ void Clients::queue_lock_events(Zxid before) {
 
 void Clients::state_replaced(Outputs& out) {
     replay_buffer_.skip_to(core_.zxid_applied());
+    feeds_.state_replaced();
+    snapshots_.state_replaced();
     replies_.seal_events();
     lock_queues_.drop_all();
     queue_lock_events(core_.zxid_applied());
@@ -314,6 +324,8 @@ void Clients::time_passed(Outputs& out) {
     loads_.time_passed();
     availability_.time_passed();
     handshakes_.time_passed(out);
+    feeds_.time_passed();
+    snapshots_.time_passed();
     tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
     while (const auto connection = lock_delay_.next_woken()) scheduler_.wake(*connection);
@@ -334,7 +346,7 @@ std::size_t Clients::write_bytes() const {
 }
 
 Unfinished Clients::unfinished() const {
-    if (lock_queues_.has_events()) return Unfinished::kRequests;
+    if (lock_queues_.has_events() || feeds_.are_ending()) return Unfinished::kRequests;
     if (outstanding() == 0 && replies_.events().empty()) return Unfinished::kNothing;
     const bool only_held =
         order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && role_.available();

@@ -33,6 +33,7 @@
 #include "core/clients/time_sharing.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
+#include "core/feeds/subtree_requests.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
@@ -54,6 +55,7 @@ public:
 
     void on(const ClientOpened& opened, Outputs& out);
     void on(const Lookup& lookup, Outputs& out);
+    void on(const EndLookupWait& end, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
     /// kNone: an ordinary request was answered or submitted, which unblocks nothing else. This is the usual case.
     enum class FollowUpWork : std::uint8_t { kNone, kAny };
@@ -95,11 +97,15 @@ public:
     [[nodiscard]] Replies& replies() { return replies_; }
     [[nodiscard]] ClientWatches& watches() { return watches_; }
     [[nodiscard]] TimeSharing& time_sharing() { return sharing_; }
+    [[nodiscard]] Feeds& feeds() { return feeds_; }
+    [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
 
     // --- queries ---
     [[nodiscard]] const Handshakes& handshakes() const { return handshakes_; }
     [[nodiscard]] const Replies& replies() const { return replies_; }
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
+    /// So many of the connections are lookups.
+    [[nodiscard]] std::size_t lookups() const { return lookups_.count(); }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
     [[nodiscard]] const znode::Watches& watch_table() const { return watch_table_; }
@@ -142,6 +148,9 @@ private:
     ClientWatches watches_;
     LockQueues lock_queues_;
     znode::EventReplayBuffer replay_buffer_;
+    Feeds feeds_;
+    Snapshots snapshots_;
+    SubtreeRequests subtrees_;
     Reader reader_;
     Lookups lookups_;
     Availability availability_;

@@ -4,6 +4,7 @@
 //             no leader, so the tree can be inspected without a quorum.
 //           - For limits and load metrics, a lookup counts as the request that a ZooKeeper client would send, with the
 //             bytes of its own answer: getData for a node, and getChildren2 of the root for a slice of a subtree.
+//           - One that follows a subtree may wait for a change. It passes the limits before, and pays for its bytes after.
 // Bounds    A caller holds an HTTP connection while it waits. If kDelayedMax are throttled, further lookups that would
 //           have to wait are refused with kThrottledOp, and are not charged. See Lookup::continues.
 #pragma once
@@ -12,6 +13,7 @@
 #include "core/clients/replies.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
+#include "core/feeds/subtree_requests.hpp"
 #include "core/inspect/loads.hpp"
 
 #include <cstddef>
@@ -24,22 +26,35 @@ public:
     static constexpr std::size_t kDelayedMax = 16;
 
     /// The references outlive this.
-    Lookups(const CoreContext& core, Tenants& tenants, Loads& loads, Replies& replies)
-        : core_(core), tenants_(tenants), loads_(loads), replies_(replies) {}
+    Lookups(const CoreContext& core, Tenants& tenants, Loads& loads, Replies& replies, SubtreeRequests& subtrees,
+            Feeds& feeds)
+        : core_(core), tenants_(tenants), loads_(loads), replies_(replies), subtrees_(subtrees), feeds_(feeds) {}
 
-    /// The client may wait, however many others do.
-    void reserve_place(const Client& client) { delayed_.insert(client.id); }
-    /// In the client's turn. Answers and closes it, or else Tenants will wake it again.
+    /// `client` is new.
+    void begin(Client& client, const Lookup& lookup);
+    /// In the client's turn. Answers and closes it, or else Tenants or Feeds will wake it again.
     void serve(Client& client, Outputs& out);
+    void end_wait(Client& client);
+    [[nodiscard]] std::size_t count() const { return count_; }
 
 private:
+    void serve_subtree(Client& client, const SubtreeQuery& query, Outputs& out);
+    /// False: the client waits, or has been answered with `refusal` and kThrottledOp.
+    [[nodiscard]] bool admits(Client& client, const Request& request, std::size_t answer_bytes, TreeAnswer refusal,
+                              Outputs& out);
+    void count_and_finish(Client& client, const Request& request, std::size_t answer_bytes, std::uint64_t work,
+                          TreeAnswer answer, Outputs& out);
     void finish(Client& client, TreeAnswer answer, Outputs& out);
 
     CoreContext core_;
     Tenants& tenants_;
     Loads& loads_;
     Replies& replies_;
+    SubtreeRequests& subtrees_;
+    Feeds& feeds_;
     std::set<ConnectionId> delayed_;
+    std::set<ConnectionId> following_;
+    std::size_t count_ = 0;
 };
 
 }  // namespace zabd::core

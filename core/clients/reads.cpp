@@ -137,6 +137,8 @@ ReadSize size_of(const Request& request, const CoreContext& core, const Client& 
         case OpCode::kSetWatches2: size.answer += request.body.size() + kMissedEventsBytes; break;
         default:
             if (!is_read(op)) break;
+            // Tenants are charged for a page afterwards.
+            if (asks_for_subtree(op, request.body)) size.examined += core.options.snapshot_page_bytes;
             if (const auto* node = state.tree.find(wire::Decoder(request.body).get_counted().value_or(""))) {
                 size.answer += asks_for_page(op, request.body)    ? page_bytes(*node, state.tree)
                                : asks_for_place(op, request.body) ? kPlaceBytes
@@ -214,6 +216,8 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
         const auto sync = wire::decoded<wire::NullablePathRequest>(request.body);
         if (sync) wire::encode(writer.encoder(), wire::PathReply{sync->path});
         outcome.error = sync ? ErrorCode::kOk : ErrorCode::kMarshallingError;
+    } else if (asks_for_subtree(op, request.body)) {
+        outcome.error = subtrees_.answer(client, request.body, out);
     } else if (is_read(op)) {
         const auto placed = asks_for_place(op, request.body)
                                 ? lock_queues_.answer(context, request.body, writer.encoder())

@@ -10,6 +10,7 @@
 #include "core/clients/read_context.hpp"
 #include "core/clients/replies.hpp"
 #include "core/context.hpp"
+#include "core/feeds/subtree_requests.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/request.hpp"
 #include "core/work.hpp"
@@ -45,11 +46,12 @@ ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& cont
 class Reader {
 public:
     /// The references outlive this.
-    Reader(const CoreContext& core, ClientWatches& watches, LockQueues& lock_queues,
+    Reader(const CoreContext& core, ClientWatches& watches, LockQueues& lock_queues, SubtreeRequests& subtrees,
            const znode::EventReplayBuffer& replay_buffer, Loads& loads, Replies& replies)
         : core_(core),
           watches_(watches),
           lock_queues_(lock_queues),
+          subtrees_(subtrees),
           replay_buffer_(replay_buffer),
           loads_(loads),
           replies_(replies) {}
@@ -64,6 +66,7 @@ private:
     CoreContext core_;
     ClientWatches& watches_;
     LockQueues& lock_queues_;
+    SubtreeRequests& subtrees_;
     const znode::EventReplayBuffer& replay_buffer_;
     Loads& loads_;
     Replies& replies_;

@@ -97,6 +97,11 @@ public:
     void send_reply(Client& client, wire::ReplyWriter& writer, const Answered& answered, Outputs& out);
     /// The statistics of send_reply(), for an answer that is no frame.
     void count_reply(Client& client, const Answered& answered, std::size_t reply_bytes, Outputs& out);
+    /// The frame from `begin` to the end of Outputs::bytes, which answers no request.
+    void send_unasked(Client& client, std::size_t begin, Outputs& out) {
+        if (client.due_feeds.empty()) core_.work.add(Work::kSocket);
+        send(client, begin, out);
+    }
     /// A reply without a body.
     void send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
     /// An event that the client missed while it was disconnected. kZxidUnknown: its transaction is not known.

@@ -18,6 +18,7 @@ void Scheduler::charge(Client& client, std::uint64_t overrun) {
 
 std::uint64_t Scheduler::cost_of_next(const Client& client) const {
     if (client.unsent.has_events()) return Work::kSocket + Work::of_bytes(client.unsent.oldest_events().frames.size());
+    if (!client.due_feeds.empty()) return Work::kSocket;
     if (const auto* slice = std::get_if<WalkQuery>(client.lookup.get())) return slice->nodes_max * Work::kItem;
     const bool barrier = !client.pending.empty() && client.pending.front().what == PendingRequest::For::kBarrier;
     if ((!barrier && client.held.empty()) || client.phase != Client::Phase::kOpen) return 0;

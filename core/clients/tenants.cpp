@@ -230,6 +230,15 @@ Instant Tenants::charge(const Client& client, const Request& request, std::optio
     return passes_at;
 }
 
+void Tenants::charge_bytes(const Client& client, std::string_view path, std::size_t bytes) {
+    all_accounts(client, [&](Account& account) {
+        const auto& limits = account.limits();
+        if (limits.bytes && (!account.is_subtree() || znode::is_at_or_below(path, limits.tenant)))
+            account.bytes.reserve(core_.now.monotonic, bytes, *limits.bytes);
+        return true;
+    });
+}
+
 std::optional<ConnectionId> Tenants::next_woken() {
     if (sleepers_.empty() || sleepers_.begin()->first > core_.now.monotonic) return std::nullopt;
     return sleepers_.extract(sleepers_.begin()).value().second;

@@ -60,6 +60,8 @@ public:
     /// returned the connection, or at any other time.
     [[nodiscard]] bool admits_request(const Client& client, const Request& request, std::size_t answer_bytes,
                                       Outputs& out);
+    /// For bytes that are sent without asking, of the subtree at `path`. Later requests wait for them.
+    void charge_bytes(const Client& client, std::string_view path, std::size_t bytes);
     /// Whether admits_request() would say no. Charges nothing.
     [[nodiscard]] bool would_delay(const Client& client, const Request& request, Outputs& out);
     /// The connection's next request is executed, whatever admits_request() has said.

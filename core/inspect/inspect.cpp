@@ -159,7 +159,7 @@ std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std
     const auto& clients = core_.clients_.connections().all();
     std::vector<ConnectionId> ids;
     for (const auto& [id, client] : clients)
-        if (id >= from) ids.push_back(id);
+        if (id >= from && !client.lookup) ids.push_back(id);
     const auto wanted = std::min(ids.size(), max);
     std::ranges::partial_sort(ids, ids.begin() + static_cast<std::ptrdiff_t>(wanted));
     std::vector<ConnectionStatus> page;

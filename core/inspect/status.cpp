@@ -32,7 +32,7 @@ Status Inspector::status() const {
     status.zxid_applied = pipeline.machine().zxid_applied();
     status.zxid_logged = pipeline.durable_state().zxid;
     status.digest_logged = pipeline.durable_state().digest;
-    status.connections = clients.connections().all().size();
+    status.connections = clients.connections().all().size() - clients.lookups();
     status.connected_sessions = clients.connections().owner_count();
     status.has_space_for_writes = router.has_log_space_for(wire::OpCode::kSetData, 0);
     status.outstanding = clients.outstanding();
@@ -104,7 +104,7 @@ std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {
         return std::nullopt;
     std::vector<LogRecord> records;
     for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {
-        const auto* record = pipeline.zab().record_after(at);
+        const auto* record = pipeline.zab().history().next(at);
         if (record == nullptr) return std::nullopt;
         records.push_back(*record);
     }

@@ -4,6 +4,7 @@
 #include "base/bytes.hpp"
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
+#include "wire/feed.hpp"
 #include "wire/stat.hpp"
 #include "znode/owner.hpp"
 
@@ -69,8 +70,22 @@ struct WalkAnswer {
     std::size_t nodes_read = 0;
 };
 
-using TreeQuery = std::variant<NodeQuery, WalkQuery>;
-using TreeAnswer = std::variant<NodeAnswer, WalkAnswer>;
+/// A request of wire/feed.hpp. kFollow is answered with one batch: ask again from its position. The id of a snapshot has
+/// to differ from those of all other lookups' snapshots. Send kClose for one that is not read to its end.
+struct SubtreeQuery {
+    std::string root;
+    wire::SubtreeRequest request{};
+    /// For kFollow: no answer comes before a change, an error, or EndLookupWait, which gives the status kPaused.
+    bool waits = false;
+};
+struct SubtreeAnswer {
+    wire::ErrorCode error = wire::ErrorCode::kOk;  // kBadArguments, kThrottledOp, or kTreeWithheld
+    wire::BatchHead head{};
+    std::string entries{};
+};
+
+using TreeQuery = std::variant<NodeQuery, WalkQuery, SubtreeQuery>;
+using TreeAnswer = std::variant<NodeAnswer, WalkAnswer, SubtreeAnswer>;
 
 /// Ends a path of which an ACL hides the rest.
 inline constexpr std::string_view kHiddenRest = "/…";

@@ -35,10 +35,17 @@ void ClientShell::connect(const LocalClient& client, Descriptor socket) {
     core_.submit(core::ClientOpened{connection, client.address, 0, client.identities});
 }
 
-void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) {
+ConnectionId ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues,
+                                  LookupHandler handler) {
     const ConnectionId connection{++lookup_id_last_};
     lookups_.emplace(connection, std::move(handler));
     core_.submit(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
+    feed_.finish_batch();
+    return connection;
+}
+
+void ClientShell::end_wait(ConnectionId lookup) {
+    core_.submit(core::EndLookupWait{lookup});
     feed_.finish_batch();
 }
 

@@ -43,7 +43,8 @@ public:
 
     /// See CommandContext.
     void connect(const LocalClient& client, Descriptor socket);
-    void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
+    ConnectionId look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
+    void end_wait(ConnectionId lookup);
     void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler);
     void add_read_barrier(BarrierHandler handler);
 

@@ -60,7 +60,10 @@ public:
     /// Closes the connection, if it still exists, after its queued replies. Its session stays open.
     virtual void disconnect(ConnectionId connection) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
-    virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
+    virtual ConnectionId look_up(const LocalClient& client, core::TreeQuery query, bool continues,
+                                 LookupHandler handler) = 0;
+    /// See core::EndLookupWait.
+    virtual void end_wait(ConnectionId lookup) = 0;
     /// The handler is treated likewise. In a shutdown or a hot restart it gets no replies.
     virtual void call_session(const LocalClient& client, const SessionCall& call, SessionHandler handler) = 0;
     /// See core::ReadBarrier. The handler is treated likewise.

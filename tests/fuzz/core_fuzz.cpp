@@ -11,6 +11,7 @@
 #include "tests/fuzz/input.hpp"
 #include "tests/manual_clock.hpp"
 #include "wire/connect.hpp"
+#include "wire/feed.hpp"
 #include "wire/frame.hpp"
 #include "wire/keeper.hpp"
 #include "wire/place_request.hpp"
@@ -123,6 +124,8 @@ core::Options options_of_test() {
     options.prepare.extended_types = true;
     options.prepare.enforce_quota = true;
     options.zab.counter_max = 40;
+    options.zab.window_bytes_max = 500;
+    options.snapshot_page_bytes = 200;
     return options;
 }
 
@@ -176,7 +179,15 @@ std::string take_body(OpCode op, fuzz::Input& input) {
                                                                number % 3 != 0, number % 5 != 0});
         case OpCode::kSetData: return wire::encoded(wire::SetDataRequest{path, input.short_text(), number});
         case OpCode::kSetAcl: return wire::encoded(wire::SetAclRequest{path, take_acl(input), number});
-        case OpCode::kExists:
+        case OpCode::kExists: {
+            const auto read = wire::encoded(wire::ReadRequest{path, number % 2 == 0});
+            if (number < 2) return read;
+            const wire::SubtreeRequest request{wire::SubtreeRequest::Action(input.below(5)),
+                                               number % 2,
+                                               {wire::Depth(input.below(4)), true, true, number % 3 == 0},
+                                               {.zxid = Zxid{input.below(16)}}};
+            return read + wire::encoded(request).append(wire::kSubtreeMark);
+        }
         case OpCode::kGetData:
         case OpCode::kGetChildren: return wire::encoded(wire::ReadRequest{path, number % 2 == 0});
         case OpCode::kGetChildren2: {
@@ -245,6 +256,8 @@ public:
         ZABD_ASSERT(!in.failed());
         if (header.xid == wire::kXidWatchEvent) {
             ZABD_ASSERT(wire::decoded<wire::WatcherEvent>(in.rest()).has_value());
+        } else if (header.xid == wire::kXidFeed) {
+            ZABD_ASSERT(wire::decoded<wire::BatchHead>(in.rest()).has_value());
         } else {
             on_reply(header, durable);
         }
@@ -501,6 +514,12 @@ private:
     void execute(const core::PauseClient& pause, std::string_view) { ZABD_ASSERT(find(pause.connection) != nullptr); }
     void execute(const core::AwaitSent& await, std::string_view) {
         answers_.emplace_back(core::SentToClient{await.connection, SIZE_MAX});
+    }
+    void execute(const core::ReadLog& read, std::string_view) {
+        core::LogRead answer{read.tag, {}};
+        for (const auto& record : log_)
+            if (record.zxid > read.after) answer.records.push_back({record.zxid, record.txn});
+        answers_.emplace_back(std::move(answer));
     }
     void execute(const core::Event&, std::string_view) {}
     void execute(const core::LimitHit&, std::string_view) {}
