@@ -398,6 +398,11 @@ public:
                TokenFor<std::string> auto&& token) const {
         return start<std::string>(maker().place(path, name, options), token);
     }
+    /// The reply to wire/feed.hpp as it came. After kFollow, the watch gets kFeedBatch. A page is not retried.
+    auto subtree(std::string_view root, const wire::SubtreeRequest& request, const ReadOptions& options,
+                 TokenFor<std::string> auto&& token) const {
+        return start<std::string>(maker().subtree(root, request, options), token);
+    }
 
 protected:
     using Weak = std::weak_ptr<Engine>;

@@ -45,6 +45,10 @@ const char* text_of(Errc code) {
         case Errc::kRequestTooLarge: return "the request is larger than request_bytes_max";
         case Errc::kTooManyRequests: return "too many unanswered requests (requests_max, queued_bytes_max)";
         case Errc::kWatchClosed: return "the watch was closed";
+        case Errc::kPositionTooOld: return "the position is older than the server's log; read the subtree again";
+        case Errc::kOtherHistory:
+            return "the position is from before a restore, or of another ensemble; read the subtree again";
+        case Errc::kSnapshotLost: return "the read was interrupted, and the subtree has changed meanwhile; begin again";
     }
     return nullptr;
 }
@@ -78,7 +82,8 @@ bool may_have_been_applied(const std::error_code& error) noexcept {
 bool is_retryable(const std::error_code& error) noexcept {
     constexpr std::array kRetryable{Errc::kConnectionLoss, Errc::kOperationTimeout, Errc::kSessionExpired,
                                     Errc::kNotSent,        Errc::kSessionMoved,     Errc::kNotReadOnly,
-                                    Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError};
+                                    Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError,
+                                    Errc::kSnapshotLost};
     return error == std::errc::resource_unavailable_try_again ||  // how the recipes mark their retryable errors
            std::ranges::any_of(kRetryable, [&](Errc code) { return error == code; });
 }

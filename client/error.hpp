@@ -54,6 +54,9 @@ enum class Errc {
     kRequestTooLarge = -1002,  // above Options::request_bytes_max; the server would close the connection
     kTooManyRequests = -1003,  // above Options::requests_max or queued_bytes_max
     kWatchClosed = -1004,      // the Watch is closed, or another call already waits for its next event
+    kPositionTooOld = -1005,   // the member's log no longer has the changes after this position
+    kOtherHistory = -1006,     // the position is from before a restore, or of another ensemble
+    kSnapshotLost = -1007,     // the server has dropped the snapshot, and the nodes that were read have changed since
 };
 
 const std::error_category& category() noexcept;

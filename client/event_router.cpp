@@ -14,7 +14,18 @@ constexpr std::size_t kRearmingBytesMax = 128 << 10;  // of paths in one setWatc
 
 EventRouter::Removals EventRouter::drop(EventSink& sink) {
     if (const auto place = places_.extract(&sink)) sinks_.erase(place.mapped());
+    if (const auto id = feed_ids_.extract(&sink)) feeds_.erase(id.mapped());
     return watches_.drop(sink);
+}
+
+void EventRouter::arm_feed(const Arming& arming, std::int64_t id) {
+    const auto sink = arming.sink.lock();
+    if (listens(sink.get()) && feed_ids_.emplace(sink.get(), id).second) feeds_[id] = sink.get();
+}
+
+void EventRouter::send_batch(std::string_view batch) const {
+    const auto found = feeds_.find(wire::Decoder(batch).get_long());
+    if (found != feeds_.end()) found->second->on_event({.type = kFeedBatch, .batch = std::string(batch)});
 }
 
 EventRouter::Removals EventRouter::arm(const Arming& arming, std::error_code error) {

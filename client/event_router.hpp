@@ -42,6 +42,8 @@ public:
 
     /// The request has got a reply with this error. Returns the watch if the server has set it and no sink needs it.
     [[nodiscard]] Removals arm(const Arming& arming, std::error_code error);
+    /// The server has accepted a feed of this id. A sink has one at most.
+    void arm_feed(const Arming& arming, std::int64_t id);
     /// The server has removed these watches.
     void forget(std::string_view path, WatcherType type) { watches_.forget(path, type); }
     /// The session has expired.
@@ -52,6 +54,8 @@ public:
     void send_state(State state);
     /// `path` includes the chroot.
     void send_event(EventType type, std::string_view path, Zxid zxid);
+    /// `batch` begins with the id of its feed.
+    void send_batch(std::string_view batch) const;
 
 private:
     void send(const std::vector<EventSink*>& sinks, const Event& event) const;
@@ -59,6 +63,8 @@ private:
     WatchRegistry watches_;
     std::list<EventSink*> sinks_;  // in the order of add()
     std::unordered_map<const EventSink*, std::list<EventSink*>::iterator> places_;
+    std::unordered_map<std::int64_t, EventSink*> feeds_;
+    std::unordered_map<const EventSink*, std::int64_t> feed_ids_;
 };
 
 }  // namespace zabd::client

@@ -4,6 +4,7 @@
 #include "client/error.hpp"
 #include "client/request_maker.hpp"
 #include "wire/connect.hpp"
+#include "wire/feed.hpp"
 #include "wire/jute.hpp"
 #include "wire/place_request.hpp"
 #include "wire/requests.hpp"
@@ -35,6 +36,15 @@ std::optional<EventType> type_of(wire::EventType type) {
         case wire::EventType::kNodeChildrenChanged: return EventType::kChildrenChanged;
     }
     return std::nullopt;
+}
+
+std::int64_t feed_id_in(std::string_view request_body) {
+    wire::Decoder in(request_body);
+    wire::ReadRequest root;
+    wire::SubtreeRequest request;
+    wire::decode(in, root);
+    wire::decode(in, request);
+    return request.id;
 }
 
 }  // namespace
@@ -265,6 +275,11 @@ void Protocol::handle_reply(std::string_view frame, Instant now) {
     served_ = true;
     switch (header.xid) {
         case wire::kXidWatchEvent: return handle_event(in.rest(), header.zxid);
+        case wire::kXidFeed:
+            // It counts like a reply, and comes after the events of all earlier transactions.
+            session_.saw(header.zxid);
+            events_.add();
+            return router_.send_batch(in.rest());
         case wire::kXidPing: return heartbeat_.ping_answered();
         case kXidAuth: return handle_auth_reply(as_error(header.error));
         case kXidSetWatches:
@@ -295,8 +310,11 @@ void Protocol::finish(const RequestQueue::Answered& request, std::string_view bo
         ZABD_ASSERT(removed);  // we have encoded it
         router_.forget(removed->path, removed->type);
     }
-    if (request.arming && (request.arming->kind != WatchKind::kLock || wire::reply_waits(body)))
+    if (request.arming && request.arming->kind == WatchKind::kFeed) {
+        router_.arm_feed(*request.arming, feed_id_in(request.body));
+    } else if (request.arming && (request.arming->kind != WatchKind::kLock || wire::reply_waits(body))) {
         remove_watches(router_.arm(*request.arming, request.error), now);
+    }
     if (request.call) request.call->finish(request.error, body);
 }
 

@@ -211,6 +211,15 @@ Request RequestMaker::place(std::string_view path, std::string_view name, const 
     return request;
 }
 
+Request RequestMaker::subtree(std::string_view root, const wire::SubtreeRequest& asked,
+                              const ReadOptions& options) const {
+    auto request = read(OpCode::kExists, root, options, WatchKind::kFeed);
+    request.repeatable = asked.action == wire::SubtreeRequest::Action::kFollow;
+    request.frame = frame_of(0, request.op, wire::ReadRequest{request.path, false}, asked);
+    request.frame.append(wire::kSubtreeMark);
+    return request;
+}
+
 Request RequestMaker::get_owner(std::string_view path, const CallOptions& options) const {
     const auto prefix = std::string(wire::kOwnerPrefix) + chroot_;
     return RequestMaker(prefix).get(path, {.timeout = options.timeout});

@@ -6,6 +6,7 @@
 #include "base/ids.hpp"
 #include "client/multi.hpp"
 #include "client/types.hpp"
+#include "wire/feed.hpp"
 #include "wire/requests.hpp"
 
 #include <cstdint>
@@ -22,7 +23,7 @@ namespace zabd::client {
 class EventSink;
 
 /// Kind of a watch, as the server distinguishes them.
-enum class WatchKind : std::uint8_t { kData, kExists, kChildren, kPersistent, kRecursive, kLock };
+enum class WatchKind : std::uint8_t { kData, kExists, kChildren, kPersistent, kRecursive, kLock, kFeed };
 
 struct Request {
     wire::OpCode op{};
@@ -68,6 +69,8 @@ public:
     [[nodiscard]] Request children_page(std::string_view path, std::optional<std::string_view> cursor,
                                         const CallOptions& options) const;
     [[nodiscard]] Request place(std::string_view path, std::string_view name, const ReadOptions& options) const;
+    [[nodiscard]] Request subtree(std::string_view root, const wire::SubtreeRequest& asked,
+                                  const ReadOptions& options) const;
     [[nodiscard]] Request get_owner(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request get_acl(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request multi_read(const MultiRead& reads, const CallOptions& options) const;

@@ -139,12 +139,15 @@ const char* name_of(EventType type);
 /// For the recipes. Only the watch of Handle::place() gets these.
 inline constexpr EventType kLockGranted{101};
 inline constexpr EventType kPlaceChanged{102};
+/// The same for Handle::subtree().
+inline constexpr EventType kFeedBatch{103};
 
 struct Event {
     EventType type = EventType::kState;
     State state = State::kConnected;
-    std::string path{};  // empty for kState and kLagged
-    Zxid zxid{};         // of the transaction that caused the event; 0 if the server does not send it (zabd does)
+    std::string path{};   // empty for kState and kLagged
+    Zxid zxid{};          // of the transaction that caused the event; 0 if the server does not send it (zabd does)
+    std::string batch{};  // of kFeedBatch
 };
 
 }  // namespace zabd::client

@@ -22,7 +22,8 @@ WatcherType type_of(WatchKind kind) {
         case WatchKind::kChildren: return WatcherType::kChildren;
         case WatchKind::kPersistent: return WatcherType::kPersistent;
         case WatchKind::kRecursive: return WatcherType::kPersistentRecursive;
-        case WatchKind::kLock: break;
+        case WatchKind::kLock:
+        case WatchKind::kFeed: break;
     }
     return WatcherType::kAny;
 }

@@ -64,7 +64,7 @@ public:
 private:
     using Sinks = std::vector<EventSink*>;
     using Paths = std::map<std::string, Sinks, std::less<>>;  // ordered, so that frames do not depend on a hash
-    static constexpr std::size_t kKinds = 6;
+    static constexpr std::size_t kKinds = 6;                  // EventRouter keeps the feeds
 
     [[nodiscard]] Paths& of(WatchKind kind) { return paths_[static_cast<std::size_t>(kind)]; }
 
