@@ -36,10 +36,34 @@ void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
     const subtree::ExportedNode node{then.path, then.data, then.acl, znode::kind_of(then.owner),
                                      znode::ttl_of(then.owner)};
     if (step.action == UndoStep::Action::kCreate) subtree::add_create(part, node);
-    if (step.action == UndoStep::Action::kDelete) part.remove(node.path, {step.now.stat.version, step.now.stat.czxid});
-    if (step.action == UndoStep::Action::kSetData) part.set(node.path, node.data, step.now.stat.version);
+    const auto& now = step.now.stat;
+    if (step.action == UndoStep::Action::kCheck) part.check(node.path, {now.version, now.czxid, now.aversion});
+    if (step.action == UndoStep::Action::kDelete) part.remove(node.path, {now.version, now.czxid});
+    if (step.action == UndoStep::Action::kSetData) part.set(node.path, node.data, now.version, now.czxid);
     if (step.action == UndoStep::Action::kAdvance) subtree::add_advance(part, node.path);
 }
+
+/// The steps that go into transactions. An advance counts once for each child.
+class TransactionSteps {
+public:
+    explicit TransactionSteps(const UndoPlan& plan) : steps_(plan.steps) {
+        for (const auto& step : steps_)
+            ends_.push_back(size() +
+                            (step.action == UndoStep::Action::kSetAcl ? 0 : std::max<std::size_t>(step.padding, 1)));
+    }
+
+    [[nodiscard]] std::size_t size() const { return ends_.empty() ? 0 : ends_.back(); }
+    [[nodiscard]] subtree::Transaction cut(std::size_t begin, subtree::Bounds bounds) const {
+        return subtree::Transaction::cut(begin, size(), bounds, [this](std::size_t index, subtree::Transaction& part) {
+            add_undo_step(steps_[static_cast<std::size_t>(std::ranges::upper_bound(ends_, index) - ends_.begin())],
+                          part);
+        });
+    }
+
+private:
+    Steps steps_;
+    std::vector<std::size_t> ends_;
+};
 
 asio::awaitable<void> roll_back_acls(client::Client& client, Steps steps, UndoFailure& failed) {
     std::string left;
@@ -71,6 +95,11 @@ asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Clien
     co_return plan_undo(std::move(then), *now, past.counters);
 }
 
+bool is_one_transaction(const UndoPlan& plan, subtree::Bounds bounds) {
+    const TransactionSteps steps(plan);
+    return steps.cut(0, bounds).end() == steps.size();
+}
+
 asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan, UndoMode mode,
                                                        subtree::Bounds bounds) {
     UndoFailure outcome;
@@ -82,16 +111,10 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
         outcome = {error, step.then.path};
         if (!error) ++acls_set;
     }
-    std::size_t total = 0;
-    std::vector<std::size_t> ends;  // of the remaining steps, if an advance counts once for each child
-    for (const auto& step : Steps(plan.steps).subspan(acls_set))
-        ends.push_back(total += std::max<std::size_t>(step.padding, 1));
-    const subtree::Transaction::AddStep add = [&](std::size_t index, subtree::Transaction& part) {
-        add_undo_step(plan.steps[acls_set + (std::ranges::upper_bound(ends, index) - ends.begin())], part);
-    };
-    while (done < total && !outcome.error) {
-        const auto part = subtree::Transaction::cut(done, total, bounds, add);
-        if (mode == UndoMode::kAtomic && part.end() != total) {
+    const TransactionSteps steps(plan);
+    while (done < steps.size() && !outcome.error) {
+        const auto part = steps.cut(done, bounds);
+        if (mode == UndoMode::kAtomic && part.end() != steps.size()) {
             outcome = {make_error_code(client::Errc::kRequestTooLarge)};
             break;
         }
@@ -101,7 +124,7 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
     }
     if (!outcome.error) co_return std::nullopt;
     if (done != 0 || client::may_have_been_applied(outcome.error)) {
-        outcome.effect = "some of it may have been written: undo again to complete it";
+        outcome.effect = "some of it may have been written: run it again to complete it";
     } else {
         co_await roll_back_acls(client, Steps(plan.steps).first(acls_set), outcome);
     }

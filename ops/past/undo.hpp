@@ -28,6 +28,8 @@ boost::asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client
 
 enum class UndoMode : std::uint8_t { kAtomic, kInParts };  // kInParts: if one request is too small
 
+[[nodiscard]] bool is_one_transaction(const UndoPlan& plan, subtree::Bounds bounds);
+
 /// nullopt: done.
 boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,
                                                               UndoMode mode, subtree::Bounds bounds);

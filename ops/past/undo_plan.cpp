@@ -16,11 +16,6 @@ using Action = UndoStep::Action;
 
 bool is_ephemeral(const PastNode& node) { return node.stat.ephemeral_owner != 0; }
 
-bool looks_sequential(std::string_view path) {
-    constexpr std::size_t kDigits = 10;
-    return path.size() - path.find_last_not_of("0123456789") > kDigits;
-}
-
 /// The live ephemerals, and what they keep from being changed.
 class Ephemerals {
 public:
@@ -85,7 +80,7 @@ void add_advances(const std::vector<PastNode>& then, const std::vector<PastNode>
 }  // namespace
 
 std::string_view UndoStep::operation() const {
-    constexpr std::string_view kNames[] = {"setACL", "delete", "create", "advance", "setData"};
+    constexpr std::string_view kNames[] = {"setACL", "check", "delete", "create", "advance", "setData"};
     return kNames[static_cast<std::size_t>(action)];
 }
 
@@ -109,6 +104,11 @@ std::optional<std::string> UndoPlan::first_not_in(const UndoPlan& shown) const {
     for (const auto& step : steps)
         if (step.action != Action::kAdvance && !keys.contains(key(step))) return step.then.path;
     return std::nullopt;
+}
+
+bool looks_sequential(std::string_view path) {
+    constexpr std::size_t kDigits = 10;
+    return path.size() - path.find_last_not_of("0123456789") > kDigits;
 }
 
 std::optional<std::string> first_with_unknown_counter(const UndoPlan& plan, const Past& past) {

@@ -14,14 +14,14 @@
 namespace zabd::ops::past {
 
 struct UndoStep {
-    enum class Action : std::uint8_t { kSetAcl, kDelete, kCreate, kAdvance, kSetData };  // in this order
+    enum class Action : std::uint8_t { kSetAcl, kCheck, kDelete, kCreate, kAdvance, kSetData };  // in this order
 
     Action action = Action::kCreate;
-    PastNode then;            // only the path for kDelete and kAdvance
+    PastNode then;            // only the path for kCheck, kDelete and kAdvance
     PastNode now{};           // empty for kCreate and kAdvance
     std::size_t padding = 0;  // kAdvance: how often to create and delete a child
 
-    /// "create", "delete", "setData", "setACL" or "advance".
+    /// "create", "delete", "setData", "setACL", "check" or "advance".
     [[nodiscard]] std::string_view operation() const;
 };
 
@@ -35,6 +35,9 @@ struct UndoPlan {
     /// nullopt: there is none.
     [[nodiscard]] std::optional<std::string> first_not_in(const UndoPlan& shown) const;
 };
+
+/// Whether the name ends with ten digits.
+[[nodiscard]] bool looks_sequential(std::string_view path);
 
 /// The first node with sequential children that the plan recreates, although `past` does not include its deletion. Its
 /// counter may have risen after the end of `past`. nullopt: there is none.

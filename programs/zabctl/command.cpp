@@ -108,6 +108,11 @@ CLI::AsNumberWithUnit time_in_seconds() {
     return time;
 }
 
+std::string with_chroot(const Context& context, const std::string& path) {
+    const auto chroot = context.chroot();
+    return path == "/" && !chroot.empty() ? chroot : chroot + path;
+}
+
 void require_valid_path(const std::string& path) {
     if (!znode::valid_path(path)) throw failure_of(make_error_code(client::Errc::kBadArguments), path);
 }

@@ -86,6 +86,9 @@ CommandEntry members_command();
 // Belong to the family of backup.
 CommandEntry at_command();
 CommandEntry undo_command();
+CommandEntry history_command();
+// Belongs to the family of export and import.
+CommandEntry apply_command();
 
 /// All families, in the order of the help and the documentation.
 const std::vector<CommandFamily>& command_families();
@@ -114,6 +117,9 @@ CLI::Validator from_to(std::int64_t least, std::int64_t most);
 CLI::AsNumberWithUnit time_in_ms();
 /// Converts the same forms to seconds, for a floating-point option. A plain number means seconds.
 CLI::AsNumberWithUnit time_in_seconds();
+
+/// The path as the server has it, for a command that works without the chroot.
+[[nodiscard]] std::string with_chroot(const Context& context, const std::string& path);
 
 /// For a command that does not send the path as it is, so that no server would refuse it. Throws Failure.
 void require_valid_path(const std::string& path);

@@ -18,6 +18,9 @@ enum ExitCode : int {
     kNotEmpty = 8,
     kNotAllowed = 9,
     kLockLost = 10,
+    kDrift = 11,
+    kPositionTooOld = 12,
+    kOtherHistory = 13,
     kCannotRun = 126,
     kInterrupted = 130,
 };
@@ -39,7 +42,10 @@ inline constexpr std::array kExitCodes{
     ExitCodeMeaning{kNotEmpty, "the node has children"},
     ExitCodeMeaning{kNotAllowed, "the node's ACL or the server does not permit the operation"},
     ExitCodeMeaning{kLockLost, "lock, elect: the lock or the leadership was lost while the command ran"},
-    ExitCodeMeaning{kCannotRun, "lock, elect, register: the command could not be started"},
+    ExitCodeMeaning{kDrift, "apply --dry-run: the subtree differs from the directory"},
+    ExitCodeMeaning{kPositionTooOld, "watch: the position is older than the server's log"},
+    ExitCodeMeaning{kOtherHistory, "watch: the position is from before a restore, or of another ensemble"},
+    ExitCodeMeaning{kCannotRun, "lock, elect, register, watch: the command could not be started"},
     ExitCodeMeaning{kInterrupted, "interrupted by Ctrl-C or SIGTERM"},
 };
 

@@ -43,8 +43,10 @@ void Transaction::create(const std::string& path, std::string_view data, const c
     for (const auto& entry : *options.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
 
-void Transaction::set(const std::string& path, const std::optional<std::string>& data, std::int32_t version) {
+void Transaction::set(const std::string& path, const std::optional<std::string>& data, std::int32_t version,
+                      std::optional<Zxid> czxid) {
     data ? multi_.set(path, *data, version) : multi_.set_null(path, version);
+    multi_.if_czxid(czxid);
     note(path, data ? data->size() : 0);
 }
 

@@ -51,7 +51,7 @@ public:
     /// `options` must have an ACL.
     void create(const std::string& path, std::string_view data, const client::CreateOptions& options);
     void set(const std::string& path, const std::optional<std::string>& data,
-             std::int32_t version = client::kAnyVersion);
+             std::int32_t version = client::kAnyVersion, std::optional<Zxid> czxid = {});
     void remove(const std::string& path, const Condition& condition = {});
     void check(const std::string& path, const Condition& condition = {});
     /// Fails with NoNode unless the next sequential child of `parent` gets `suffix`, which counts the children that

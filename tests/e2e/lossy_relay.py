@@ -9,17 +9,22 @@ import socket
 import socketserver
 import struct
 import threading
+from collections.abc import Callable
 
 import harness
 from wire import Op
 
 
 class LossyRelay(socketserver.ThreadingTCPServer):
-    """Breaks the connection at the first request of the kind `op`: if that `arrives`, in place of its answer."""
+    """Breaks the connection at the first request of the kind `op`: if that `arrives`, in place of its answer.
 
-    def __init__(self, server: harness.Server, op: Op, arrives: bool) -> None:
+    With `instead`, nothing breaks: that function runs before the request goes on.
+    """
+
+    def __init__(self, server: harness.Server, op: Op, arrives: bool,
+                 instead: Callable[[], object] | None = None) -> None:
         super().__init__((harness.HOST, 0), _Connection)
-        self.target, self.op, self.arrives = server, op, arrives
+        self.target, self.op, self.arrives, self.instead = server, op, arrives, instead
         self.address = f"{harness.HOST}:{self.server_address[1]}"
         self.has_struck = False
 
@@ -51,9 +56,12 @@ class _Connection(socketserver.BaseRequestHandler):
             while request := _frame(self.request):
                 if not self.server.has_struck and request[8:12] == struct.pack(">i", self.server.op):
                     self.server.has_struck = True
-                    if not self.server.arrives:
+                    if self.server.instead:
+                        self.server.instead()
+                    elif self.server.arrives:
+                        self._doomed_xid = request[4:8]
+                    else:
                         return
-                    self._doomed_xid = request[4:8]
                 onward.sendall(request)
 
     def _pass_answers(self, onward: socket.socket) -> None:
