@@ -23,6 +23,7 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kAuthorsBytesMax = 64 << 20;
+constexpr int kAuthorsPagesMax = 50;
 constexpr std::chrono::seconds kAuthorsTimeout{10};
 constexpr const char* kAuditOff = "its audit log is off";
 
@@ -136,23 +137,34 @@ asio::awaitable<http::Response> get_audit(Services& services, Call call) {
 
 }  // namespace
 
-asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count) {
+asio::awaitable<Authors> find_authors(Services& services, std::string path, std::set<Zxid> zxids) {
     Authors authors;
-    if (count == 0) co_return authors;
-    const AuditRequest request{.query = {.path = std::move(path),
-                                         .result = "success",
-                                         .limit = static_cast<std::int64_t>(count),
-                                         .bytes_max = kAuthorsBytesMax},
-                               .visibility = {.everything = true}};
-    const auto servers = services.members.select("all");
-    auto gathered = co_await services.members.ask(servers, request, kAuthorsTimeout);
-    authors.missing = std::move(gathered.missing);
-    for (const auto& [server, answer] : gathered.answers) {
-        if (!answer.enabled) authors.missing.emplace(server, kAuditOff);
-        for (const auto& record : answer.found.records) {
-            const auto object = record_in(record);
-            authors.by_zxid[audit_field(object, "zxid")] = {server, audit_field(object, "user")};
+    AuditRequest request{.query = {.path = std::move(path),
+                                   .result = "success",
+                                   .limit = std::min(std::ssize(zxids), kPageMax),
+                                   .bytes_max = kAuthorsBytesMax},
+                         .visibility = {.everything = true}};
+    auto servers = services.members.select("all");
+    // A transaction has a record for each operation, and later ones come first. So one page may not be enough.
+    for (int page = 0; page < kAuthorsPagesMax && !zxids.empty() && !servers.empty(); ++page) {
+        auto gathered = co_await services.members.ask(servers, request, kAuthorsTimeout);
+        authors.missing.merge(gathered.missing);
+        servers.clear();
+        request.starts.clear();
+        for (const auto& [server, answer] : gathered.answers) {
+            if (!answer.enabled) authors.missing.emplace(server, kAuditOff);
+            Zxid zxid;
+            for (const auto& record : answer.found.records) {
+                const auto object = record_in(record);
+                zxid = Zxid{parse_hex(audit_field(object, "zxid")).value_or(0)};
+                if (zxids.erase(zxid) != 0) authors.by_zxid[zxid] = {server, audit_field(object, "user")};
+            }
+            const bool is_full = std::ssize(answer.found.records) == request.query.limit && !answer.found.next.empty();
+            if (!is_full || zxids.empty() || zxid < *zxids.begin()) continue;
+            servers.push_back(server);
+            request.starts.push_back({std::to_underlying(server), answer.found.next});
         }
+        request.query.limit = kPageMax;
     }
     co_return authors;
 }

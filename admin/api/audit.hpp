@@ -6,8 +6,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 
 namespace zabd::admin {
@@ -17,11 +17,11 @@ struct Authors {
         ServerId server{};
         std::string user;
     };
-    std::map<std::string, Author> by_zxid;  // "0x100000002"
+    std::map<Zxid, Author> by_zxid;
     MissingMembers missing;
 };
 
-/// The users who made the last `count` changes at or below `path`. Redacts nothing, so it is for operators only.
-[[nodiscard]] boost::asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count);
+/// The users who made these changes at or below `path`. Redacts nothing, so it is for operators only.
+[[nodiscard]] boost::asio::awaitable<Authors> find_authors(Services& services, std::string path, std::set<Zxid> zxids);
 
 }  // namespace zabd::admin

@@ -1,4 +1,5 @@
 // GET /api/v1/past: a subtree at an earlier point in time, and its changes since. POST /api/v1/undo: reverts them.
+// GET /api/v1/changelog: only the changes, as far back as they are known.
 //
 // Reading an earlier state bypasses ACLs, like a backup. An undo writes with the caller's permissions.
 #include "admin/api/audit.hpp"
@@ -12,6 +13,7 @@
 #include "admin/node_values.hpp"
 #include "base/text.hpp"
 #include "client/error.hpp"
+#include "ops/past/changelog.hpp"
 #include "ops/past/undo.hpp"
 #include "server/data/archive_stores.hpp"
 #include "server/data/data_access.hpp"
@@ -55,20 +57,39 @@ Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, back
     return ops::past::read_past_subtree(query, archive, &source);
 }
 
-/// Reads from the server's own branch in the archive, and from its transaction log.
-Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
+/// Gives `work` the server's own branch in the archive, or nullptr, and its transaction log.
+template <class T>
+Result<T> read_own_past(Services& services,
+                        const std::function<Result<T>(const backup::HistoryChain*, backup::Source&)>& work) {
     const auto source = services.data.source(0);  // first, to retain the log from the archive's end on
     const auto store = server::open_own_archive(services.config, services.data.stopping());
-    if (!store) return read_past_from(nullptr, *source, query, begin_ms);
+    if (!store) return work(nullptr, *source);
     const backup::LiveArchive archive{*store};
-    return archive.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+    return archive.read([&](const backup::Catalog& catalog) -> Result<T> {
         const auto present = ZABD_TRY(source->present());  // after the listing, so that it includes all our files
         const auto own =
             catalog.files_of(present.lineage, backup::committed_branch(present.timelines, present.point.zxid));
-        if (!own) return read_past_from(nullptr, *source, query, begin_ms);
+        if (!own) return work(nullptr, *source);
         const backup::HistoryChain line(catalog, *own);
-        return read_past_from(&line, *source, query, begin_ms);
+        return work(&line, *source);
     });
+}
+
+Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
+    return read_own_past<ops::past::Past>(
+        services, [&](const auto* archive, auto& source) { return read_past_from(archive, source, query, begin_ms); });
+}
+
+/// Sets the user of each change that an audit log has.
+boost::asio::awaitable<Authors> add_authors(Services& services, const std::string& path,
+                                            std::vector<ops::past::PastChange>& changes) {
+    std::set<Zxid> zxids;
+    for (const auto& change : changes) zxids.insert(change.zxid);
+    auto authors = co_await find_authors(services, path, std::move(zxids));
+    for (auto& change : changes)
+        if (const auto author = authors.by_zxid.find(change.zxid); author != authors.by_zxid.end())
+            change.user = author->second.user;
+    co_return authors;
 }
 
 json past_node_json(const ops::past::PastNode* node) {
@@ -81,7 +102,7 @@ json past_node_json(const ops::past::PastNode* node) {
 json past_json(const ops::past::Past& past, const Authors& authors, bool grouped) {
     auto changes = json::array();
     for (const auto& change : past.changes) {
-        const auto author = authors.by_zxid.find(hex(change.zxid));
+        const auto author = authors.by_zxid.find(change.zxid);
         const bool known = author != authors.by_zxid.end();
         changes.push_back({{"zxid", hex(change.zxid)},
                            {"time_ms", change.time_ms},
@@ -126,12 +147,7 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
     const auto read = [&services, query, begin_ms] { return read_past(services, query, begin_ms.get()); };
     auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
-    std::size_t records = 0;
-    for (const auto& change : past->changes) records = std::min(records + change.nodes, ops::past::kPastChangesMax);
-    const auto authors = co_await find_authors(services, query.path, records);
-    for (auto& change : past->changes)
-        if (const auto author = authors.by_zxid.find(hex(change.zxid)); author != authors.by_zxid.end())
-            change.user = author->second.user;
+    const auto authors = co_await add_authors(services, query.path, past->changes);
     if (!binary) {
         auto answer = past_json(*past, authors, query.grouped);
         answer["archive_begin_ms"] = *begin_ms;
@@ -141,6 +157,26 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
     response.content_type = "application/octet-stream";
     response.body = wire::encoded(*past);
     co_return response;
+}
+
+boost::asio::awaitable<http::Response> get_changelog(Services& services, DataJobs& jobs, Call call) {
+    Parameters parameters(call.request);
+    ops::past::ChangelogQuery query{
+        .path = znode_path(call), .with_values = parameters.flag("data"), .bytes_max = past_bytes_max(call)};
+    if (const auto since = parameters.text("since")) query.since = target_in(*since);
+    if (const auto until = parameters.text("until")) query.until = target_in(*until);
+    query.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
+    parameters.finish();
+    const auto read = [&services, query] {
+        return read_own_past<ops::past::Changelog>(
+            services, [&](const auto* archive, auto& source) { return read_changelog(query, archive, &source); });
+    };
+    auto log = co_await jobs.run(read);
+    if (!log) co_return error_reply(log.error());
+    const auto authors = co_await add_authors(services, query.path, log->changes);
+    auto answer = changelog_json(*log);
+    put_missing(answer, authors.missing);
+    co_return json_reply(answer);
 }
 
 http::Response undo_failure_reply(const ops::past::UndoFailure& failed) {
@@ -184,24 +220,26 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
     co_return json_reply(answer);
 }
 
-boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, Call call) {
+boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, decltype(&get_past) answer,
+                                                   Call call) {
     const bool undoes = call.request.method == "POST";
     if (auto refusal =
             check_data_access(services, call, (undoes ? "reverts " : "reads the history of ") + znode_path(call)))
         co_return std::move(*refusal);
     co_await call.request.memory->reserve(kPastCopies * past_bytes_max(call));
-    auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
+    auto task = answer(services, jobs, std::move(call));
     co_return co_await std::move(task);
 }
 
 }  // namespace
 
 void add_past_routes(Router& router, Services& services) {
-    const auto handler = [&services, jobs = std::make_shared<DataJobs>()](Call call) {
-        return answer_past(services, *jobs, std::move(call));
+    const auto handler = [&services, jobs = std::make_shared<DataJobs>()](decltype(&get_past) answer) {
+        return [&services, jobs, answer](Call call) { return answer_past(services, *jobs, answer, std::move(call)); };
     };
-    router.add({"GET", "/api/v1/past*", AccessRole::kOperator, handler});
-    router.add({"POST", "/api/v1/undo*", AccessRole::kOperator, handler});
+    router.add({"GET", "/api/v1/past*", AccessRole::kOperator, handler(get_past)});
+    router.add({"GET", "/api/v1/changelog*", AccessRole::kOperator, handler(get_changelog)});
+    router.add({"POST", "/api/v1/undo*", AccessRole::kOperator, handler(post_undo)});
 }
 
 }  // namespace zabd::admin

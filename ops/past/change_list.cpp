@@ -5,6 +5,13 @@
 #include <algorithm>
 
 namespace zabd::ops::past {
+namespace {
+
+std::size_t text_bytes_of(const PastChange& change) {
+    return change.path.size() + (change.data ? change.data->size() : 0);
+}
+
+}  // namespace
 
 void ChangeList::add(PastChange change, std::string_view checked, std::size_t tree_nodes) {
     constexpr std::int64_t kPauseMsMax = 5000;
@@ -30,23 +37,23 @@ void ChangeList::add(PastChange change, std::string_view checked, std::size_t tr
         begin_ms = previous->second.begin_ms;
         erase(previous);
     }
-    path_bytes_ += change.path.size();
+    text_bytes_ += text_bytes_of(change);
     by_serial_[serial_] = entries_.emplace(key, Entry{std::move(change), begin_ms}).first;
     if (grouped_) kept_max_ = std::max(kept_max_, kPastChangesMax + tree_nodes);  // all may yet become one entry
-    for (; entries_.size() > (path_bytes_ > path_bytes_max_ ? kPastChangesMax : kept_max_); ++dropped_)
+    for (; entries_.size() > (text_bytes_ > text_bytes_max_ ? kPastChangesMax : kept_max_); ++dropped_)
         erase(by_serial_.begin()->second);
 }
 
-std::vector<PastChange> ChangeList::last() const {
+std::vector<PastChange> ChangeList::last(std::size_t count) const {
     std::vector<PastChange> changes;
     auto left = by_serial_.size();
     for (const auto& [serial, entry] : by_serial_)
-        if (left-- <= kPastChangesMax) changes.push_back(entry->second.change);
+        if (left-- <= count) changes.push_back(entry->second.change);
     return changes;
 }
 
 void ChangeList::erase(Entries::iterator entry) {
-    path_bytes_ -= entry->second.change.path.size();
+    text_bytes_ -= text_bytes_of(entry->second.change);
     by_serial_.erase(entry->first.second);
     entries_.erase(entry);
 }

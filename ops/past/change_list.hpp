@@ -14,12 +14,12 @@ namespace zabd::ops::past {
 
 class ChangeList {
 public:
-    explicit ChangeList(const PastQuery& query) : grouped_(query.grouped), path_bytes_max_(query.bytes_max) {}
+    explicit ChangeList(const PastQuery& query) : grouped_(query.grouped), text_bytes_max_(query.bytes_max) {}
 
     /// `checked`: the first path that its transaction checks, or empty. `tree_nodes`: how many nodes there are now.
     void add(PastChange change, std::string_view checked, std::size_t tree_nodes);
-    /// At most kPastChangesMax, oldest first.
-    [[nodiscard]] std::vector<PastChange> last() const;
+    /// Oldest first. `count` is at most kPastChangesMax.
+    [[nodiscard]] std::vector<PastChange> last(std::size_t count = kPastChangesMax) const;
     [[nodiscard]] std::int64_t total() const { return dropped_ + std::ssize(entries_); }
 
 private:
@@ -32,8 +32,8 @@ private:
     void erase(Entries::iterator entry);
 
     bool grouped_;
-    std::size_t path_bytes_max_;  // holds while there are more than kPastChangesMax entries
-    std::size_t path_bytes_ = 0;
+    std::size_t text_bytes_max_;  // holds while there are more than kPastChangesMax entries
+    std::size_t text_bytes_ = 0;
     Entries entries_;
     std::map<std::size_t, Entries::iterator> by_serial_;
     std::size_t serial_ = 0;

@@ -2,10 +2,10 @@
 
 #include "base/text.hpp"
 #include "ops/past/change_list.hpp"
+#include "ops/past/touches.hpp"
 #include "ops/subtree/node_steps.hpp"
 #include "storage/backup/replay.hpp"
 #include "storage/backup/time_search.hpp"
-#include "wire/jute.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
 
@@ -18,41 +18,6 @@ using subtree::creations_of;
 using znode::is_at_or_below;
 
 constexpr std::size_t kPastNodeBytes = 256;  // besides path and data
-
-struct Touch {
-    std::string_view operation;
-    std::string_view path;
-};
-
-/// False: the transaction has failed, and changed nothing.
-bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& touches) {
-    using enum wire::OpCode;
-    const auto add = [&](std::string_view operation) {
-        touches.push_back({operation, wire::decoded<std::string_view>(body).value_or("")});
-        return true;
-    };
-    switch (type) {
-        case kCreate:
-        case kCreate2:
-        case kCreateContainer:
-        case kCreateTtl: return add("create");
-        case kDelete:
-        case kDeleteContainer: return add("delete");
-        case kSetData: return add("setData");
-        case kCheck: return add("check");
-        case kSetAcl: return add("setACL");
-        case kCloseSession:
-            if (const auto closed = wire::decoded<wire::CloseSessionTxn>(body))
-                for (const auto path : closed->ephemerals) touches.push_back({"delete", path});
-            return true;
-        case kMulti:
-            return std::ranges::all_of(wire::decoded<wire::MultiTxn>(body).value_or(wire::MultiTxn{}).operations,
-                                       [&](const wire::SubTxn& one) {
-                                           return one.type != kMulti && add_touches(one.type, one.body, touches);
-                                       });
-        default: return type != kError;
-    }
-}
 
 class PastSubtreeReader {
 public:
@@ -142,16 +107,12 @@ private:
         const auto& tree = replay_.state().state().tree;
         ZABD_TRY(check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()));
         if (!passed_ && header.zxid > target_) capture_target_state();
-        std::vector<Touch> touches;
-        if (done() || !add_touches(header.type, transaction.body, touches)) return false;
-        const bool unlisted = header.type == wire::OpCode::kCloseSession && transaction.body.empty();
+        if (done()) return false;
+        auto [touches, checked, unlisted] = touches_of(transaction);
         const auto ephemerals = unlisted ? tree.ephemerals_of(header.session) : std::vector<std::string>();
         for (const auto& path : ephemerals) touches.push_back({"delete", path});
-        const auto check = std::ranges::find(touches, std::string_view("check"), &Touch::operation);
-        const auto checked = check == touches.end() ? std::string_view() : check->path;
-        std::erase_if(touches,
-                      [this](const Touch& touch) { return touch.operation == "check" || !is_needed(touch.path); });
-        for (const auto& [operation, path] : touches) {
+        std::erase_if(touches, [this](const Touch& touch) { return !is_needed(touch.path); });
+        for (const auto& [operation, path, body, type] : touches) {
             if (operation == "delete") note_counter(path);
             if (!passed_ || !is_asked(path)) continue;
             PastChange change{header.zxid, header.time_ms, header.session, std::string(operation), std::string(path)};

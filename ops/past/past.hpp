@@ -41,6 +41,9 @@ struct PastChange {
     Zxid czxid{};  // of a deleted node
     Zxid zxid_first{};
     std::size_t nodes = 1;
+    std::optional<std::size_t> data_bytes{};  // these three only in a Changelog: what was written
+    std::optional<std::string> data{};        // its beginning
+    wire::AclList acl{};                      // of a setACL, without digests
 
     static void fields(auto& self, auto&& visit) {
         visit(self.zxid, self.time_ms, self.session, self.operation, self.path, self.user);

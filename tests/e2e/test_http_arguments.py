@@ -39,7 +39,9 @@ RELEASE = Row("/app/lock", ("token=1",), optional=("token",))
 ROWS = {
     "readTree": Row("/app/config"),
     "readRaw": Row("/app/config"),
+    "followChanges": Row("/app/config"),
     "readPast": Row("/app/config"),
+    "readChangelog": Row("/app/config"),
     "createNode": Row("/app/new/node", ("parents=true",), {"data": DATA, "acl": ACL}, ("body", "data", "acl"), 201),
     "setData": Row("/app/config", body={"data": DATA, "version": -1}),
     "setAcl": Row("/app/config", body={"acl": ACL, "version": -1}),

@@ -19,13 +19,13 @@ OWN = [{"scheme": "auth", "id": "", "perms": "cdrwa"}]
 # Routes as "METHOD pattern", without /api/v1/.
 PUBLIC = r"GET (/|/ui/\*|/livez|/readyz|/commands/ruok)"
 DESCRIPTION = r"GET (/api/?|/api/v1|openapi.json|)"
-OF_OPERATORS = r"(backup|past|/commands/(snap|snapshot|crst|orst|srst|stmk|\w*_reset|set_trace_mask)\b)"
+OF_OPERATORS = r"(backup|past|changelog|/commands/(snap|snapshot|crst|orst|srst|stmk|\w*_reset|set_trace_mask)\b)"
 WITH_PATHS = r"/commands/(dump|watches|wchc|watches_by_path|wchp)\b"
 ROUTES = {
     "nobody": PUBLIC,
     "monitor": rf"{PUBLIC}|{DESCRIPTION}|GET (/metrics|ensemble|history|stages|storage)"
                rf"|GET (?!{OF_OPERATORS}|{WITH_PATHS})/commands.*",
-    "application": rf"{PUBLIC}|{DESCRIPTION}|GET (events|whoami)|POST (multi|sessions(/renew|/close)?)"
+    "application": rf"{PUBLIC}|{DESCRIPTION}|GET (changes\*|events|whoami)|POST (multi|sessions(/renew|/close)?)"
                    r"|\w+ (tree|raw|acl|copy|move|import|locks/|elections/)\*",
     "reader": rf"GET (?!{OF_OPERATORS}).*",
     "operator": r".*",

@@ -234,7 +234,7 @@ def test_the_page_brings_back_nothing_that_it_has_not_shown(server: WithAdmin, c
 
 
 def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.Path) -> None:
-    with admin_server(tmp_path, snapCount=1) as server:
+    with admin_server(tmp_path, {"zabd.log.retainMiB": 64}, snapCount=1) as server:
         create(server, "/a", "/b")
         undo = "/api/v1/undo/?root=true"
         assert server.http("POST", undo, body={"to": "0x2", "unchanged_since": "0x2"}).status == 409

@@ -31,7 +31,8 @@ CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls
     sessions -n 1; session show {session}; backup backups {http}; archive now {http}; at {zxid} get /past {http}
     undo /past --to {zxid} --yes {http}; top {http}; bench --seconds 0.1 --clients 1; watch /ticks -n 1; version
     <addWatch /app; <watches; <printwatches; <connect; <close; <history; <redo 0; <removewatches /app/db; <quit
-    <exit; register /services/web --port 80 -- echo ran; register /services/web; step-down {http}"""
+    <exit; register /services/web --port 80 -- echo ran; register /services/web
+    apply files /applied --dry-run --diff; apply files /applied; history /past {http}; step-down {http}"""
 UNRECORDED = {"help"}       # for people
 OCCASIONAL = {"warnings", "round_trips_ms"}     # members of JSON objects that depend on the moment
 HEAD_ONLY = ("top",)        # the further lines depend on the load
@@ -62,6 +63,8 @@ def comparable(call, output):
 
 def run_all(directory, flag):
     (directory / "archive").mkdir()
+    (directory / "files").mkdir()
+    (directory / "files/db").write_text("one\n")
     config = {"reconfigEnabled": "true", "skipACL": "yes", "zabd.archive.directory": directory / "archive"}
     outputs = {}
     with AdminEnsemble(directory / "ensemble", config=config) as ensemble:

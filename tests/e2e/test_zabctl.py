@@ -30,7 +30,7 @@ from waiting import SECONDS, eventually
 
 PATIENT = ("--timeout", f"{SECONDS}s", "--session-timeout", f"{SECONDS}s")      # later options win
 OK, FAILED, USAGE, CANNOT_CONNECT, TIMEOUT, NO_NODE, NODE_EXISTS, BAD_VERSION, NOT_EMPTY, NOT_ALLOWED = range(10)
-LOCK_LOST, CANNOT_RUN, INTERRUPTED = 10, 126, 130
+LOCK_LOST, DRIFT, CANNOT_RUN, INTERRUPTED = 10, 11, 126, 130
 STAT_LINES = ["cZxid", "ctime", "mZxid", "mtime", "pZxid", "cversion", "dataVersion", "aclVersion", "ephemeralOwner",
               "dataLength", "numChildren"]
 NODE_NAMES = (f"n{number}" for number in itertools.count(1))
@@ -39,9 +39,8 @@ COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals"
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "members", "reconfig", "lock", "elect", "top", "bench",
             "help", "version", "backup", "archive", "at", "undo", "limits", "find", "cp", "mv", "edit", "sessions",
-            "session", "locks", "step-down", "du", "register"}
-SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "history", "redo", "quit",
-                  "exit"}
+            "session", "locks", "step-down", "du", "register", "apply", "history"}
+SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "redo", "quit", "exit"}
 
 
 def binary():

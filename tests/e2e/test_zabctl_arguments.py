@@ -36,11 +36,14 @@ COMMANDS = {
     "multi": ["set {/a/b} {x:empty}", f"create {{/a/c}} {{x:empty}} {{{ACL}:missing}}", "delete {/a/b}",
               "-f {operations}"],
     "getAcl": ["{/a/b}"], "setAcl": [f"-R {{/a/b}} {{{ACL}}}"], "addauth": ["{digest} {ann:secret}"],
-    "watch": ["{/a/b}"], "setquota": ["-n {9} {/a/b}"], "listquota": ["{/a/b}"], "delquota": ["{/a/b}"],
+    "watch": ["{/a/b}", "/a/b --since {0x1} -n {1}", "/a/b --exec {true} --settle {1s} -n 1"],
+    "setquota": ["-n {9} {/a/b}"], "listquota": ["{/a/b}"], "delquota": ["{/a/b}"],
     "limits": ["set {slow} requests=5 for subtree {/a/b}", "remove {slow}"],
     "export": ["{/a/b} -o {exported} --stat"], "import": ["{/new/c} -f {nodes} --existing {skip}"],
     "backup": ["{backups} --http {$HTTP}"], "archive": ["{now} --http {$HTTP}"],
     "at": ["{1s} get {/a/b} --archive {backups}"], "undo": ["{/a/b} --to {1s} --yes --archive {backups}"],
+    "apply": ["{files} {/a/c} --exclude {x} --acl {world:anyone:cdrwa}"],
+    "history": ["{/a/b} --since {1h} --until {1s} -n {5} --http {$HTTP}"],
     "step-down": ["--http {$HTTP}"], "members": ["add {server.2=127.0.0.1:1:2}", "remove {2}"],
     "reconfig": ["--add {server.2=127.0.0.1:1:2} --remove {3}", "--members {server.2=127.0.0.1:1:2}", "--file {data}"],
     "lock": [f"--wait {{5}} --acl {{world:anyone:cdrwa}} {{/a/c}} -- {JOB}", f"{{/a/c}} {{--}} {JOB}",
@@ -85,7 +88,8 @@ def accepted(server, zk, tmp_path):
     """Returns those of the calls that succeed, or change a node or a file."""
     zk.ensure_path("/a/b")
     zk.set("/a/b", b"precious")
-    files = {"data": "x", "operations": "delete /a/b", "nodes": '{"path":""}', "settings": ""}
+    files = {"data": "x", "operations": "delete /a/b", "nodes": '{"path":""}', "settings": "", "files/a": "x"}
+    (tmp_path / "files").mkdir()
     for name, text in files.items():
         (tmp_path / name).write_text(text)
     addresses = {"$HTTP": f"127.0.0.1:{server.admin_port}", "$SERVER": server.address}

@@ -120,7 +120,7 @@ CommandFamily backup_commands() {
         "Backup and point-in-time recovery",
         {entry<Backup>("backup", "Takes a full backup of a running zabd server"),
          entry<Archive>("archive", "Archives the latest transactions of a zabd server, and waits until that is done"),
-         at_command(), undo_command()}};
+         history_command(), at_command(), undo_command()}};
 }
 
 }  // namespace zabd::zabctl

@@ -1,9 +1,12 @@
-// `at` shows a subtree at an earlier point in time, and `undo` restores it (docs/backup.md). Paths include the chroot.
+// `history` lists the changes of a subtree, `at` shows it at an earlier point in time, and `undo` restores that
+// (docs/backup.md). Paths include the chroot.
 #include "base/text.hpp"
+#include "ops/past/changelog.hpp"
 #include "ops/past/undo.hpp"
 #include "programs/zabctl/command.hpp"
 #include "programs/zabctl/context.hpp"
 #include "programs/zabctl/http_client.hpp"
+#include "programs/zabctl/shell/shell.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/store/open.hpp"
 #include "wire/jute.hpp"
@@ -11,6 +14,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -30,7 +34,13 @@ T or_throw(Result<T> result) {
     return std::move(*result);
 }
 
-/// The arguments that both commands have.
+backup::RecoveryTarget target_of(const std::string& timestamp) {
+    const auto target = backup::parse_target(timestamp, backup::wall_clock());
+    if (!target) throw Failure(kUsage, target.error().where);
+    return *target;
+}
+
+/// The arguments that these commands share.
 struct PastArguments {
     std::string timestamp, path, archive, history, http;
 
@@ -46,19 +56,23 @@ struct PastArguments {
             ->needs(files);
     }
 
-    [[nodiscard]] ops::past::PastQuery query(const Context& context) const {
-        const auto target = backup::parse_target(timestamp, backup::wall_clock());
-        if (!target) throw Failure(kUsage, target.error().where);
+    [[nodiscard]] std::string absolute_path(const Context& context) const {
         if (!path.starts_with('/')) throw Failure(kUsage, "a path begins with /");
-        const auto chroot = context.chroot();
-        return {.path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target};
+        return with_chroot(context, path);
+    }
+
+    [[nodiscard]] ops::past::PastQuery query(const Context& context) const {
+        return {.path = absolute_path(context), .target = target_of(timestamp)};
     }
 
     asio::awaitable<ops::past::Past> read(Context& context, const ops::past::PastQuery& query) const {
         if (query.target.time_ms) context.output.message("zabctl: the target time is " + query.target.text_with_zone());
         ops::past::Past past;
         if (archive.empty()) past = co_await ask_server(context, query);
-        if (!archive.empty()) past = read_archive(context, query);
+        if (!archive.empty())
+            past = read_archive<ops::past::Past>(context, query.target, [&](const backup::HistoryChain& chain) {
+                return ops::past::read_past_subtree(query, &chain, nullptr);
+            });
         const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
         context.output.message("zabctl: using the state at zxid=" + hex(past.zxid) + of);
         co_return past;
@@ -86,24 +100,25 @@ struct PastArguments {
                       "--http to a member of this one; nothing was changed");
     }
 
-private:
-    [[nodiscard]] ops::past::Past read_archive(const Context& context, const ops::past::PastQuery& query) const {
+    template <class T>
+    [[nodiscard]] T read_archive(const Context& context, const backup::RecoveryTarget& target,
+                                 const std::function<Result<T>(const backup::HistoryChain&)>& work) const {
         const auto store = backup::open_store(archive);
         const backup::LiveArchive live{*store, {.awaits_copies = true}, parse_history(history)};
         std::vector<std::string> notes;
         std::int64_t end_ms = INT64_MAX;
-        auto past = live.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+        auto past = live.read([&](const backup::Catalog& catalog) -> Result<T> {
             notes = catalog.listing().notes();
-            const auto line = ZABD_TRY(backup::HistoryChain::choose(catalog, live.wanted, query.target));
+            const auto line = ZABD_TRY(backup::HistoryChain::choose(catalog, live.wanted, target));
             end_ms = line.names().back().time_ms;
-            return ops::past::read_past_subtree(query, &line, nullptr);
+            return work(line);
         });
         for (const auto& note : notes) context.output.message("zabctl: " + note);
-        if (query.target.time_ms > end_ms)
-            context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
+        if (target.time_ms > end_ms) context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
         return or_throw(std::move(past));
     }
 
+private:
     asio::awaitable<ops::past::Past> ask_server(Context& context, const ops::past::PastQuery& query) const {
         auto endpoint = co_await http_endpoint(context, http);
         endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
@@ -128,6 +143,135 @@ std::string data_excerpt(const std::string& data) {
 std::string data_change(const ops::past::PastNode& from, const ops::past::PastNode& to) {
     return data_excerpt(from.data) + " -> " + data_excerpt(to.data);
 }
+
+const std::vector<std::string> kChangeHeading{"TIME", "ZXID", "SESSION", "USER", "OPERATION", "PATH"};
+
+std::vector<std::string> change_row(const Json& change) {
+    const auto text = [&](const char* name) { return change.at(name).get<std::string>(); };
+    return {backup::time_text(change.at("time_ms").get<std::int64_t>()), text("zxid"),      text("session"),
+            change.at("user").is_null() ? "-" : printable(text("user")), text("operation"), text("path")};
+}
+
+/// zkCli.sh has a command of this name too, which takes no path.
+class ShowHistory : public Command {
+    PastArguments arguments_;
+    const CLI::Option* path_ = nullptr;
+    std::string since_, until_;
+    ops::past::ChangelogQuery query_;
+
+    void declare(CLI::App& app) override {
+        path_ =
+            app.add_option("path", arguments_.path, "Path of the subtree. Without it, the shell lists its latest lines")
+                ->type_name(kPathType);
+        app.add_option("--since", since_, kTimestampHelp)->type_name("TIMESTAMP");
+        app.add_option("--until", until_, "The same for the last change to list")->type_name("TIMESTAMP");
+        app.add_option("-n,--limit", query_.limit, "How many of the last changes to list")
+            ->type_name("N")
+            ->check(from_to(1, ops::past::kPastChangesMax))
+            ->capture_default_str();
+        app.add_flag("--data", query_.with_values, "Also print how each new value begins, which may be a secret");
+        arguments_.declare_source(app);
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        if (path_->count() == 0) co_return list_lines(context);
+        query_.path = arguments_.absolute_path(context);
+        if (!since_.empty()) query_.since = target_of(since_);
+        if (!until_.empty()) query_.until = target_of(until_);
+        const auto &since = query_.since, &until = query_.until;
+        if ((until.zxid && since.zxid > until.zxid) || (until.time_ms && since.time_ms > until.time_ms))
+            throw Failure(kUsage, "--since is later than --until");
+        Json log;
+        if (arguments_.archive.empty()) log = co_await ask_server(context);
+        if (!arguments_.archive.empty())
+            log = changelog_json(arguments_.read_archive<ops::past::Changelog>(
+                context, until, [this](const auto& chain) { return read_changelog(query_, &chain, nullptr); }));
+        show(log, context.output);
+    }
+
+    asio::awaitable<Json> ask_server(Context& context) const {
+        auto endpoint = co_await http_endpoint(context, arguments_.http);
+        endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
+        auto target = fmt::format("/api/v1/changelog{}?limit={}&data={}", url_escaped(query_.path), query_.limit,
+                                  query_.with_values);
+        if (!since_.empty()) target += "&since=" + url_escaped(query_.since.text());
+        if (!until_.empty()) target += "&until=" + url_escaped(query_.until.text());
+        try {
+            auto asking = http_get(endpoint, target);
+            co_return co_await std::move(asking);
+        } catch (const Failure& failure) {
+            if (!std::string_view(failure.what()).ends_with("unknown path")) throw;
+            throw failure.reworded(
+                fmt::format("{}; `history` needs zabd 0.7.0 or later, so try `at 1h diff PATH`", failure.what()));
+        }
+    }
+
+    void show(const Json& log, const Output& output) const {
+        const auto& changes = log.at("changes");
+        std::vector<std::vector<std::string>> rows{kChangeHeading};
+        rows.front().emplace_back("WHAT");
+        for (const auto& change : changes) rows.emplace_back(change_row(change)).push_back(details_of(change));
+        output.show(log, changes.empty() ? "no changes at or below " + query_.path : table_text(rows));
+        if (log.at("changes_total") > changes.size())
+            output.message(fmt::format("zabctl: these are the last {} of {} changes; --limit and --until show others",
+                                       changes.size(), log.at("changes_total").dump()));
+        output.message("zabctl: " + reach_of(log));
+        for (const auto& gap : log.at("gaps"))
+            output.warning(
+                fmt::format("the changes after zxid={} up to zxid={} are unknown: the archive has a gap there",
+                            gap.value("after", ""), gap.value("up_to", "")));
+        const auto unknown = std::ranges::count_if(changes, [](const Json& one) { return one.at("user").is_null(); });
+        if (unknown != 0)
+            output.message(fmt::format("zabctl: the user of {} changes is unknown: {}", unknown, why_no_user(log)));
+    }
+
+    static std::string details_of(const Json& change) {
+        if (change.contains("acl"))
+            return printable(fmt::format("{}", fmt::join(change["acl"].get<std::vector<std::string>>(), ",")));
+        if (!change.contains("bytes")) return change.at("nodes") > 1 ? change["nodes"].dump() + " nodes" : "";
+        auto text = change["bytes"].dump() + " bytes";
+        if (change.contains("data_base64")) text += ", binary";
+        if (change.contains("data")) text += " '" + printable(change.value("data", "")) + "'";
+        return text;
+    }
+
+    static std::string reach_of(const Json& log) {
+        const auto& limit = log.at("limited_by");
+        const auto end = log.value("zxid_end", "");
+        if (limit.is_null()) return "searched all transactions, up to zxid=" + end;
+        auto text = fmt::format("searched the transactions after zxid={}", log.value("zxid_begin", ""));
+        if (!log.at("begin_ms").is_null()) text += ", from " + backup::time_text(log["begin_ms"].get<std::int64_t>());
+        text += ", up to zxid=" + end;
+        if (limit == "log") text += ". This server's log begins there; an archive (zabd.archive.directory) keeps more";
+        if (limit == "archive") text += ". The archive begins there";
+        if (limit == "budget") text += ". The archive has more: add --since";
+        return text;
+    }
+
+    [[nodiscard]] std::string why_no_user(const Json& log) const {
+        if (!arguments_.archive.empty()) return "an archive has no users, so ask a server";
+        std::string text = "only the audit log (audit.enable) of the member that a client used has it";
+        if (!log.contains("missing")) return text + ", and the search found no record";
+        for (const auto& member : log["missing"])
+            text += fmt::format("; server={}: {}", member.at("server").dump(), member.value("reason", ""));
+        return text;
+    }
+
+    static void list_lines(const Context& context) {
+        constexpr std::size_t kShown = 11;
+        if (context.shell == nullptr)
+            throw Failure(kUsage, "path is required; `zabctl help history` shows the usage",
+                          {"history works only in the shell"});
+        const auto& lines = context.shell->history();
+        auto values = Json::array();
+        std::string text;
+        for (auto i = lines.size() - std::min(lines.size(), kShown); i < lines.size(); ++i) {
+            values.push_back({{"number", i}, {"line", lines[i]}});
+            text += fmt::format("{}{} - {}", text.empty() ? "" : "\n", i, lines[i]);
+        }
+        context.output.show(values, text);
+    }
+};
 
 class At : public Command {
     PastArguments arguments_;
@@ -177,16 +321,15 @@ class At : public Command {
             text += fmt::format("\n{:10}{}{}", one.what(), one.path(),
                                 one.data ? "  " + data_change(*one.then, *one.now) : "");
         }
-        std::vector<std::vector<std::string>> rows{{"TIME", "ZXID", "SESSION", "USER", "OPERATION", "PATH"}};
-        for (const auto& [zxid, time_ms, session, operation, path, user, czxid, zxid_first, nodes] : past.changes) {
-            value["changes"].push_back({{"zxid", hex(zxid)},
-                                        {"time_ms", time_ms},
-                                        {"session", hex(session)},
-                                        {"user", user.empty() ? Json() : Json(user)},
-                                        {"operation", operation},
-                                        {"path", path}});
-            rows.push_back({backup::time_text(time_ms), hex(zxid), hex(session), user.empty() ? "-" : printable(user),
-                            operation, path});
+        std::vector<std::vector<std::string>> rows{kChangeHeading};
+        for (const auto& change : past.changes) {
+            value["changes"].push_back({{"zxid", hex(change.zxid)},
+                                        {"time_ms", change.time_ms},
+                                        {"session", hex(change.session)},
+                                        {"user", change.user.empty() ? Json() : Json(change.user)},
+                                        {"operation", change.operation},
+                                        {"path", change.path}});
+            rows.push_back(change_row(value["changes"].back()));
         }
         if (std::ssize(past.changes) < past.changes_total) text += fmt::format("\n\nthe last {}:", past.changes.size());
         output.show(value, past.changes.empty() ? text : text + "\n\n" + table_text(rows));
@@ -288,6 +431,10 @@ class Undo : public Command {
 
 }  // namespace
 
+CommandEntry history_command() {
+    return entry<ShowHistory>("history",
+                              "Lists what changed in a subtree, when and by whom; without a path, the shell's lines");
+}
 CommandEntry at_command() {
     return entry<At>("at", "Shows a subtree at an earlier point in time, or the changes since then");
 }

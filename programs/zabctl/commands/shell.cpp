@@ -138,24 +138,6 @@ class Quit : public Command {
     }
 };
 
-class ListHistory : public Command {
-    static constexpr std::size_t kShown = 11;
-
-    void declare(CLI::App&) override {}
-
-    asio::awaitable<void> run(Context& context) override {
-        const auto& lines = context.shell->history();
-        auto values = Json::array();
-        std::string text;
-        for (auto i = lines.size() - std::min(lines.size(), kShown); i < lines.size(); ++i) {
-            values.push_back({{"number", i}, {"line", lines[i]}});
-            text += fmt::format("{}{} - {}", text.empty() ? "" : "\n", i, lines[i]);
-        }
-        context.output.show(values, text);
-        co_return;
-    }
-};
-
 class Redo : public Command {
     std::size_t number_ = 0;
 
@@ -180,7 +162,6 @@ CommandFamily shell_commands() {
             {
                 entry<Connect>("connect", "Closes the connection and opens another one", CommandUse::kShellOnly),
                 entry<Close>("close", "Closes the session", CommandUse::kShellOnly),
-                entry<ListHistory>("history", "Lists the latest lines with their numbers", CommandUse::kShellOnly),
                 entry<Redo>("redo", "Runs a line of the history again", CommandUse::kShellOnly),
                 entry<Help>("help", "Explains one command or all commands"),
                 entry<Version>("version", "Prints the version of zabctl"),

@@ -1,6 +1,7 @@
 #include "ops/past/past.hpp"
 
 #include "ops/past/change_list.hpp"
+#include "ops/past/changelog.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/format.hpp"
 #include "storage/backup/history_chain.hpp"
@@ -17,8 +18,9 @@
 namespace zabd::ops::past {
 namespace {
 
-/// A base of a server whose checkpoint has only the root: the nodes and one more are all in transactions.
-void put_history(storage::MemoryFileSystem& files, const std::vector<std::string>& paths) {
+/// A base of a server whose checkpoint has only the root: the nodes are all in transactions. Then logs with one more each.
+void put_history(storage::MemoryFileSystem& files, const std::vector<std::string>& paths,
+                 const std::vector<std::string>& later = {"/later"}) {
     const auto create = [](const std::string& path, Counter counter) {
         const wire::TxnHeader header{.zxid = Zxid::of(1, counter), .type = wire::OpCode::kCreate};
         const wire::CreateTxn txn{path, "data", {{wire::kAllPermissions, {"world", "anyone"}}}, false, 1};
@@ -45,8 +47,10 @@ void put_history(storage::MemoryFileSystem& files, const std::vector<std::string
     for (const auto& path : paths) transactions += create(path, ++counter);
     const backup::Point base{.zxid = Zxid::of(1, counter)};
     put({.kind = backup::Kind::kBase, .to = base}, state, transactions);
-    put({.kind = backup::Kind::kLog, .from = base, .to = {.zxid = Zxid::of(1, counter + 1)}}, "",
-        create("/later", counter + 1));
+    for (const auto& path : later) {
+        const backup::Point from{.zxid = Zxid::of(1, counter)}, to{.zxid = Zxid::of(1, ++counter)};
+        put({.kind = backup::Kind::kLog, .from = from, .to = to}, "", create(path, counter));
+    }
 }
 
 }  // namespace
@@ -73,6 +77,29 @@ TEST_CASE("only the subtree that is asked for counts towards the limit, also in 
     const auto big = look_at("/app/big");
     REQUIRE_FALSE(big);
     CHECK(big.error().where.contains("too large"));
+}
+
+TEST_CASE("a changelog reads only the end of a long archive, unless it is told where to begin", "[ops][past]") {
+    storage::MemoryFileSystem files;
+    put_history(files, {"/app"}, {"/app/2", "/app/3", "/app/4", "/app/5", "/app/6"});
+    backup::DirectoryStore store(files, "/no-archive");
+    const auto catalog = backup::Catalog::open(store);
+    REQUIRE(catalog);
+    const backup::HistoryChain line(*catalog, catalog->histories().front());
+    const auto read = [&](const ChangelogQuery& query) {
+        const auto log = read_changelog(query, &line, nullptr);
+        REQUIRE(log);
+        std::string names;
+        for (const auto& change : log->changes) names += change.path.back();
+        return std::pair(names, log->limited_by);
+    };
+    using enum Changelog::Limit;
+    using Found = std::pair<std::string, Changelog::Limit>;
+    constexpr std::int64_t kTwoFiles = 2000;
+    CHECK(read({.path = "/app"}) == Found("23456", kArchive));
+    CHECK(read({.path = "/app", .transactions_max = kTwoFiles}) == Found("56", kBudget));
+    CHECK(read({.path = "/app", .until = {Zxid::of(1, 4)}, .transactions_max = kTwoFiles}) == Found("4", kBudget));
+    CHECK(read({.path = "/app", .since = {Zxid::of(1, 2)}, .transactions_max = kTwoFiles}) == Found("3456", kSince));
 }
 
 TEST_CASE("a delete absorbs the deletes below it that belong to it", "[ops][past]") {
