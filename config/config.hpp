@@ -174,6 +174,7 @@ struct Config {
     std::filesystem::path data_dir = "zabd-data";
     std::filesystem::path log_dir = "zabd-data";
     bool create_directories = true;
+    bool log_retain_is_set = false;  // then it also limits the log that is kept for feeds
     BackupConfig backup;
     milliseconds slow_sync{1000};        // an fsync that takes longer gives a warning
     std::uint64_t memory_bytes_max = 0;  // of the process; 0: as the system limits it

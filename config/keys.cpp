@@ -334,8 +334,10 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("zabd.keeperFeatureFlags", as_keeper_flags(core.keeper_flags),
              "which of Keeper's operations ClickHouse may use: `true`, `false`, or [single "
              "flags](compatibility.md#feature-flags)");
-    keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
-             "transaction log to retain, so that members that were down can catch up without a snapshot");
+    keys.add("zabd.log.retainMiB",
+             as_number(config.log.retain_bytes, {.unit = "MiB"}).noted_in(config.log_retain_is_set),
+             "transaction log to retain, so that members that were down can catch up without a snapshot. If set, it "
+             "also replaces the [2.5 GiB](internals/storage.md#retention) that may be kept for feeds");
     keys.add("zabd.epochCounterMax",
              as_number(core.zab.counter_max, {.min = 1, .max = zab::kCounterMax, .unit = "transactions"}),
              "transactions after which the leader begins a new epoch. Lower it only for tests");

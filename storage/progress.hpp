@@ -24,6 +24,13 @@ struct LogProgress {
     friend bool operator==(const LogProgress&, const LogProgress&) = default;
 };
 
+/// The log that is kept for feeds, although no recovery needs it.
+struct LogReach {
+    Zxid after = kZxidUnknown;    // the records after this one
+    std::uint64_t bytes_max = 0;  // of all closed segments together. Beyond that the oldest ones are released
+    friend bool operator==(const LogReach&, const LogReach&) = default;
+};
+
 struct CheckpointProgress {
     Zxid zxid_durable;          // the checkpoint on disk holds everything up to here
     bool behind = false;        // more than CheckpointLevels::behind is pending

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "storage/contents.hpp"
 #include "storage/log/format.hpp"
+#include "storage/log/old_segments.hpp"
 #include "storage/preload.hpp"
 #include "wire/ensemble_key.hpp"
 
@@ -59,25 +60,39 @@ private:
         ZABD_TRY(check_preloaded_hard_state());
         auto loader = visitor_.state;
         if (visitor_.preloaded) loader.preloaded = &visitor_.preloaded->checkpoint;
-        if (!visitor_.preloaded) ZABD_TRY(fetch_log());
+        if (!visitor_.preloaded) ZABD_TRY(drop_cached_log());
+        loader.on_zxid = [this](Zxid checkpointed) { fetch_log(checkpointed); };
         store_ = ZABD_TRY(generations_.open_checkpoint(state().generation, loader, checkpoint_));
         return open_log();
     }
 
-    /// Lets the disk read the beginning of the log while the checkpoint is loaded.
-    [[nodiscard]] Result<void> fetch_log() const {
-        constexpr std::uint64_t kAheadBytesMax = 512 << 20;
+    [[nodiscard]] Result<void> drop_cached_log() const {
         const auto directory = layout_.log(state().generation);
         const auto names = ZABD_TRY(files_.list_if_present(directory));
-        std::uint64_t bytes = 0;
         for (const auto& name : names) {
             if (!segment_number(name)) continue;
             const auto file = ZABD_TRY(files_.open_to_read(directory / name));
             file->drop_cache();
-            bytes += file->size().value_or(0);
-            if (bytes <= kAheadBytesMax) file->read_ahead();
         }
         return {};
+    }
+
+    /// Lets the disk read the beginning of the log while the checkpoint is loaded. Errors are left to open_log().
+    void fetch_log(Zxid checkpointed) const {
+        constexpr std::uint64_t kAheadBytesMax = 512 << 20;
+        const auto options = generations_.log_options(state().generation);
+        const auto names = files_.list(options.directory).value_or(std::vector<std::string>());
+        const auto old = old_segments(options, names, checkpointed);
+        std::uint64_t bytes = 0;
+        for (const auto& name : names) {
+            const auto number = segment_number(name);
+            if (!number || old.contains(*number)) continue;
+            const auto file = files_.open_to_read(options.directory / name);
+            if (!file) return;
+            bytes += (*file)->size().value_or(0);
+            if (bytes > kAheadBytesMax) return;
+            (*file)->read_ahead();
+        }
     }
 
     /// A server with a history must have a segment, because the log never removes its last one.

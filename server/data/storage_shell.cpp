@@ -267,9 +267,14 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 
 void StorageShell::discard_log() {
     const auto stable = storage_.checkpoint->stats().stable;
+    const auto& log = log_stats_last_;
+    const auto limits = config_.log_retain_is_set ? ReachLimits{.bytes = config_.log.retain_bytes} : ReachLimits{};
+    const auto now = instant_of(std::chrono::steady_clock::now());
+    if (const auto reach = sequencer_.advance_reach(limits, now, log.size_bytes, stable.log_disk_spare_bytes))
+        storage_.log->set_reach(*reach);
     const auto zxid = sequencer_.advance_discard({.learners = feed_.log_needed(),
                                                   .backups = log_holds_.ascending(),
-                                                  .log_bytes = log_stats_last_.size_bytes,
+                                                  .log_bytes = log.size_bytes - log.reach_bytes,
                                                   .log_mebibytes_max = config_.backup.log_mebibytes_max,
                                                   .file_copies = stable.log_needed,
                                                   .file_copies_bytes = stable.log_bytes});

@@ -1,5 +1,5 @@
 // Decides how much of the transaction log must be kept: for recovery, for learners, for backups (hazard Z-22) and
-// for file copies. Of the rest, the log keeps storage::LogOptions::retain_bytes.
+// for file copies. Of the rest, the log keeps storage::LogOptions::retain_bytes, or more for feeds (feed_reach.hpp).
 //
 // Invariant The log is never discarded beyond the durable checkpoint.
 #pragma once
@@ -19,8 +19,8 @@ public:
     /// The zxids after which readers need the log.
     struct Readers {
         Zxid learners = kZxidUnknown;
-        std::vector<Zxid> backups{};  // ascending; ignored while the disk is full
-        std::uint64_t log_bytes = 0;
+        std::vector<Zxid> backups{};                   // ascending; ignored while the disk is full
+        std::uint64_t log_bytes = 0;                   // without what is kept only for feeds
         std::uint64_t log_mebibytes_max = UINT64_MAX;  // for backups
         Zxid file_copies = kZxidUnknown;               // ignored while the disk is full
         std::uint64_t file_copies_bytes = 0;  // of `log_bytes`. They do not count against the limit for backups

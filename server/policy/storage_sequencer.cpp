@@ -13,6 +13,8 @@ void StorageSequencer::start(const Opened& opened) {
     truncations_reported_ = 0;
     log_begin_ = opened.log_begin;
     retention_ = {};
+    reach_ = {opened.log_begin, opened.logged};
+    reach_reported_ = {};
 }
 
 bool StorageSequencer::admit(core::TruncateLog& write) {
@@ -24,6 +26,14 @@ bool StorageSequencer::admit(core::TruncateLog& write) {
 std::optional<Zxid> StorageSequencer::advance_discard(const LogRetention::Readers& readers) {
     if (!log_open()) return std::nullopt;
     return retention_.advance(progress_.checkpoint().zxid_durable, readers, disk_full());
+}
+
+std::optional<storage::LogReach> StorageSequencer::advance_reach(const ReachLimits& limits, Instant now,
+                                                                 std::uint64_t log_bytes, std::uint64_t spare_bytes) {
+    if (!log_open()) return std::nullopt;
+    auto reach = reach_.advance(limits, {now, zxid_durable(), log_bytes, disk_full() ? 0 : spare_bytes});
+    if (reach.bytes_max == 0) reach = {};
+    return std::exchange(reach_reported_, reach) == reach ? std::nullopt : std::optional(reach);
 }
 
 void StorageSequencer::begin_install() {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "core/core.hpp"
+#include "server/policy/feed_reach.hpp"
 #include "server/policy/log_retention.hpp"
 #include "server/policy/storage_progress.hpp"
 
@@ -50,6 +51,10 @@ public:
     [[nodiscard]] bool admit_segment_request() { return log_open() && !std::exchange(segment_requested_, true); }
     /// The zxid through which the log may remove its records now, if that has advanced.
     [[nodiscard]] std::optional<Zxid> advance_discard(const LogRetention::Readers& readers);
+    /// What the log has to keep for feeds, if that has changed. Pass it on before advance_discard(). `spare_bytes`: free on
+    /// the log's disk.
+    [[nodiscard]] std::optional<storage::LogReach> advance_reach(const ReachLimits& limits, Instant now,
+                                                                 std::uint64_t log_bytes, std::uint64_t spare_bytes);
 
     /// From now on, pass no progress of the old log and checkpoint.
     void begin_install();
@@ -109,6 +114,8 @@ private:
     std::uint64_t truncations_reported_ = 0;
     Zxid log_begin_;
     LogRetention retention_;
+    FeedReach reach_{{}, {}};
+    storage::LogReach reach_reported_;
 };
 
 }  // namespace zabd::server

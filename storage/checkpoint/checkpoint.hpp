@@ -59,6 +59,9 @@ struct StableStats {
     Zxid log_needed{};            // the records after this one
     std::uint64_t log_bytes = 0;  // their size on the disk, about
     std::string problem{};        // why there is no stable checkpoint; empty: there is one, or it is being written
+    /// Free space on the log's disk, less what the checkpoint may need there to grow and to be copied. It is measured
+    /// after the log has changed.
+    std::uint64_t log_disk_spare_bytes = 0;
 };
 
 class FileWatch;
@@ -86,6 +89,7 @@ struct CheckpointVisitor {
     std::function<void(const LoadProgress&)> on_progress{};  // optional
     Millis progress_interval{1000};
     std::function<void(std::uint64_t)> on_node_count{};  // optional; before the first node
+    std::function<void(Zxid)> on_zxid{};                 // optional; before all content
     /// The visitor has this state already. It gets nothing, and a checkpoint with another state is an error.
     const CheckpointMeta* preloaded = nullptr;
 };

@@ -77,6 +77,7 @@ public:
         if (!meta) return expect_empty();
         meta_ = *meta;
         if (meta_.identity != identity) return corruption("it belongs to another data directory");
+        if (visitor_.on_zxid) visitor_.on_zxid(meta_.zxid);
         for (const auto load : {&Loading::load_sessions, &Loading::load_acls, &Loading::load_nodes})
             ZABD_TRY((this->*load)());
         if (content_sum_ != meta_.content_sum)

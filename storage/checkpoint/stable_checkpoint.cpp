@@ -30,6 +30,7 @@ bool has_events(const Descriptor& events) {
 void StableCheckpoint::update(const CheckpointMeta& checkpoint, Instant now) {
     if (!log_) return;
     if (!std::exchange(looked_, true)) find_file(checkpoint, now);
+    measure_spare_space(checkpoint);
     note_readers(now);
     policy_.expire(log_->begin, log_->bytes, interval_bytes(checkpoint), now);
     if (has_file_ && (!policy_.current() || !real_file_system().exists(file()).value_or(true))) remove_file(now);
@@ -40,6 +41,17 @@ void StableCheckpoint::update(const CheckpointMeta& checkpoint, Instant now) {
         }
         policy_.forget_former();
     }
+}
+
+/// The checkpoint's file may grow by twice its records, and a copy takes them once more. Disks of the same size count as
+/// one.
+void StableCheckpoint::measure_spare_space(const CheckpointMeta& checkpoint) {
+    std::error_code unknown;
+    const auto data = std::filesystem::space(options_.directory.parent_path(), unknown);
+    const auto log = std::filesystem::space(options_.log_directory, unknown);
+    const std::uint64_t available = unknown ? 0 : log.available;
+    const std::uint64_t needed = log.capacity == data.capacity ? 3 * checkpoint.dense_bytes : 0;
+    log_disk_spare_bytes_ = available - std::min(available, needed);
 }
 
 /// Until the first file is written, the empty tree takes its place, if the log begins there.
@@ -88,8 +100,10 @@ void StableCheckpoint::note_failure(const Error& reason, Instant now) {
 StableStats StableCheckpoint::stats() const {
     if (!looked_) return {};
     const auto oldest = policy_.oldest();
-    if (!oldest) return {.log_needed = kZxidUnknown, .problem = problem_};
-    return {.log_needed = oldest->zxid, .log_bytes = log_->bytes - oldest->log_bytes, .problem = problem_};
+    return {.log_needed = oldest ? oldest->zxid : kZxidUnknown,
+            .log_bytes = oldest ? log_->bytes - oldest->log_bytes : 0,
+            .problem = problem_,
+            .log_disk_spare_bytes = log_disk_spare_bytes_};
 }
 
 std::uint64_t StableCheckpoint::interval_bytes(const CheckpointMeta& checkpoint) const {

@@ -46,6 +46,7 @@ private:
     [[nodiscard]] std::filesystem::path file() const { return options_.directory / "data.mdb"; }
     [[nodiscard]] std::uint64_t interval_bytes(const CheckpointMeta& checkpoint) const;
     [[nodiscard]] Result<void> check_space(std::uint64_t bytes_more) const;
+    void measure_spare_space(const CheckpointMeta& checkpoint);
     void find_file(const CheckpointMeta& checkpoint, Instant now);
     void remove_file(Instant now);
     void watch_file();
@@ -59,6 +60,7 @@ private:
     Descriptor events_;  // of inotify
     int watch_ = -1;     // on the file. Without one, it always counts as opened
     Instant retry_at_{};
+    std::uint64_t log_disk_spare_bytes_ = 0;
     std::string problem_;
 };
 

@@ -163,7 +163,7 @@ public:
           pacing_(options.pacing),
           reader_(writer_.segments()),
           zxid_appended_(writer_.segments().zxid_last()) {
-        stats_.size_bytes = writer_.segments().size_bytes();
+        count_sizes();
         const auto usual_bytes = options.retain_bytes + 2 * options.segment_bytes;  // with the current and the next one
         stats_.grown_bytes = stats_.size_bytes - std::min(stats_.size_bytes, usual_bytes);
     }
@@ -219,6 +219,13 @@ public:
     void discard_through(Zxid zxid) override {
         signal_writer([&] {
             released_ = zxid;
+            return true;
+        });
+    }
+
+    void set_reach(LogReach reach) override {
+        signal_writer([&] {
+            reach_ = reach;
             return true;
         });
     }
@@ -279,6 +286,7 @@ private:
         std::unique_lock lock(mutex_);
         if (!writer_.has_batch()) sleep_until_woken(lock);
         move_queue_to_writer();
+        if (const auto reach = std::exchange(reach_, std::nullopt)) writer_.set_reach(*reach);
         if (const auto zxid = std::exchange(released_, std::nullopt)) writer_.release_through(*zxid);
         if (std::exchange(next_requested_, false)) writer_.request_next_segment();
         return !stopping_;
@@ -293,7 +301,7 @@ private:
     }
 
     void sleep_until_woken(std::unique_lock<std::mutex>& lock) {
-        thread_waits_ = queue_.empty() && !released_ && !next_requested_ && !stopping_ && !segment_job_done_;
+        thread_waits_ = queue_.empty() && !released_ && !reach_ && !next_requested_ && !stopping_ && !segment_job_done_;
         const auto woken = [this] { return !thread_waits_; };
         if (const auto retry_at = writer_.retry_at(); retry_at && !segment_job_.valid()) {
             wake_.wait_for(lock, *retry_at - instant_of(steady_clock::now()), woken);
@@ -324,7 +332,12 @@ private:
                                                         .large = writer_.segments().batches_are_large()}));
     }
 
-    // Call count_start() and count_end() under the lock.
+    // Call count_sizes(), count_start() and count_end() under the lock.
+    void count_sizes() {
+        stats_.size_bytes = writer_.segments().size_bytes();
+        stats_.reach_bytes = writer_.segments().reach_bytes();
+    }
+
     void count_start(std::span<const LogRecord> batch, steady_clock::time_point start) {
         stats_.records += batch.size();
         stats_.sync_records.add(batch.size());
@@ -343,7 +356,7 @@ private:
         stats_.sync_us_max = std::max(stats_.sync_us_max, took_us);
         sync_us_max_recent_.add(steady_clock::now(), took_us);
         stats_.sync_us_sum += took_us;
-        stats_.size_bytes = writer_.segments().size_bytes();
+        count_sizes();
         sync_began_.reset();
     }
 
@@ -378,7 +391,7 @@ private:
         {
             const std::lock_guard lock(mutex_);
             segment_job_done_ = false;
-            stats_.size_bytes = writer_.segments().size_bytes();
+            count_sizes();
         }
         report_progress();
     }
@@ -401,8 +414,9 @@ private:
     mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
     std::vector<Task> queue_;
-    std::optional<Zxid> released_;  // set by the core, not yet seen by the writer thread
-    bool next_requested_ = false;   // likewise
+    std::optional<Zxid> released_;   // set by the core, not yet seen by the writer thread
+    std::optional<LogReach> reach_;  // likewise
+    bool next_requested_ = false;    // likewise
     bool segment_job_done_ = false;
     bool thread_waits_ = false;
     bool stopping_ = false;

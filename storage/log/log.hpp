@@ -2,9 +2,9 @@
 //
 // Rules     append() collects records, flush() hands them to the writer thread. The thread writes everything that is
 //           queued, syncs once and reports how far the log is durable. Records become durable in order.
-// Threads   append(), truncate(), flush(), read(), discard_through() and stop() from one thread (the core's).
-//           `on_progress` is called on the writer thread, the callback of read() on the reading thread. Appended bytes
-//           are shared, not copied, until they are written.
+// Threads   append(), truncate(), flush(), read(), discard_through(), set_reach() and stop() from one thread (the
+//           core's). `on_progress` is called on the writer thread, the callback of read() on the reading thread.
+//           Appended bytes are shared, not copied, until they are written.
 // Errors    A write or fsync that fails is never retried: the process stops, because it is unknown what reached the
 //           disk (docs/internals/storage.md).
 //           A full disk is not an error while serving: queued records wait, and LogProgress says how many bytes still
@@ -44,6 +44,8 @@ struct LogOptions {
     std::uint64_t identity = 0;            // distinguishes this log from that of another directory
     /// Segments that the checkpoint covers are kept for lagging learners: the newest ones, up to this many bytes.
     std::uint64_t retain_bytes = 64 << 20;
+    /// Of the segments that the checkpoint covers, a start reads only the newest ones, about so many bytes.
+    std::uint64_t checked_bytes = 32 << 20;
     bool pacing = true;           // see sync_pacer.hpp
     FileSystem* files = nullptr;  // nullptr: real_file_system()
     /// For open(): the visitor has these records already (tailer.hpp), and gets only later ones. If the log has them no
@@ -87,6 +89,8 @@ public:
     virtual void read(Zxid after, std::size_t bytes_max, std::function<void(Records)> done) = 0;
     /// The checkpoint holds everything up to `zxid`: segments without later records may be removed.
     virtual void discard_through(Zxid zxid) = 0;
+    /// From now on, these segments stay although discard_through() allows their removal.
+    virtual void set_reach(LogReach reach) = 0;
     /// Builds the next segment now, if it is missing. Otherwise that begins when the current one is half full.
     virtual void request_next_segment() = 0;
     /// Flushes, writes and syncs what is queued (on a full disk: what fits), removes the segments that wait to be
@@ -104,6 +108,7 @@ public:
         std::uint64_t sync_us_sum = 0;
         std::uint64_t sync_us_now = 0;  // how long the running fsync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
+        std::uint64_t reach_bytes = 0;  // those of them that are kept only for set_reach()
         /// Of all batches since the start, in whole blocks, and of the closed segments that the start found beyond
         /// LogOptions::retain_bytes.
         std::uint64_t grown_bytes = 0;

@@ -1,4 +1,4 @@
-// Opens the log at a start: reads all segments, passes their records on, and repairs the tail.
+// Opens the log at a start: reads the segments, passes their records on, and repairs the tail.
 //
 // Rules     Everything is read and checked before anything on disk is changed. Corruption gives an error and changes
 //           nothing.
@@ -8,12 +8,14 @@
 //   space, the log continues in another segment.
 // - A segment that begins with a batch without records truncates earlier segments: their records after the position
 //   that this batch names are not passed on.
-// - Of a closed segment that a LogTailer has checked, only the first batch header is read again.
+// - Of an old segment (old_segments.hpp), and of a closed one that a LogTailer has checked, only the first batch header
+//   is read.
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/log.hpp"
+#include "storage/log/old_segments.hpp"
 #include "storage/log/scan.hpp"
 #include "storage/log/segments.hpp"
 #include "storage/log/tailer.hpp"
@@ -45,14 +47,6 @@ LogOptions with_file_system(LogOptions options) {
 
 std::unexpected<Error> differs_from_preload(const LogOptions& options) {
     return failure(ErrorKind::kIo, options.directory.string() + ": the log has changed since the preload");
-}
-
-/// As far as the header of the first batch.
-Result<std::string> read_segment_head(File& file) {
-    std::string head(kBlockBytes + kBatchHeaderBytes, '\0');
-    const auto size = ZABD_TRY(file.read_at(0, head));
-    head.resize(size);
-    return head;
 }
 
 /// Overwrites what a torn write left after the last valid batch, and syncs the file. False: there is no space to
@@ -97,7 +91,7 @@ private:
     Result<void> read_segments();
     Result<void> read_segment(std::uint64_t number);
     /// nullptr: the records of this segment have to be read.
-    [[nodiscard]] const LogPrefix::Segment* preloaded_segment(std::uint64_t number, File& file) const;
+    [[nodiscard]] const ClosedSegment* known_segment(std::uint64_t number, File& file) const;
     /// In place of handle_record() for all records of such a segment.
     void skip_records(Zxid before, Zxid last);
     /// Handles a segment whose first batch does not continue the previous segment.
@@ -125,6 +119,8 @@ private:
     LogScan& scan_;
     std::unique_ptr<LogSegments> log_;
 
+    std::vector<std::string> names_;
+    ClosedSegments old_;
     std::vector<std::uint64_t> numbers_;  // of the segments on disk, ascending
     std::vector<std::filesystem::path> unfinished_;
     std::vector<Truncation> truncations_;
@@ -199,8 +195,8 @@ std::unexpected<Error> LogSegments::Opening::corruption(const std::string& what)
 // --- before any record is read ---------------------------------------------------------------------------------------
 
 Result<void> LogSegments::Opening::list_files() {
-    const auto names = ZABD_TRY(options_.files->list(options_.directory));
-    for (const auto& name : names) {
+    names_ = ZABD_TRY(options_.files->list(options_.directory));
+    for (const auto& name : names_) {
         if (const auto number = segment_number(name)) numbers_.push_back(*number);
         if (name.ends_with(kUnfinishedSuffix) && segment_number(name.substr(0, name.rfind('.'))))
             unfinished_.push_back(options_.directory / name);
@@ -239,6 +235,8 @@ Result<void> LogSegments::Opening::find_truncations() {
 // --- segments --------------------------------------------------------------------------------------------------------
 
 Result<void> LogSegments::Opening::read_segments() {
+    old_ = old_segments(options_, names_, after_);
+    for (const auto& [number, segment] : old_) log_->reach_bytes_ += segment.bytes;
     if (numbers_.front() == 1) end_ = log_origin(options_.identity);
     for (const auto number : numbers_) ZABD_TRY(read_segment(number));
     if (!end_) return corruption("no segment has a valid batch");
@@ -261,9 +259,9 @@ Result<void> LogSegments::Opening::read_segments() {
 Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     const auto path = log_->path_of(number);
     auto file = ZABD_TRY(options_.files->open(path));
-    const auto* preloaded = preloaded_segment(number, *file);
-    content_ = ZABD_TRY(preloaded ? read_segment_head(*file) : read_contents(*file, std::move(content_)));
-    if (!preloaded && number != numbers_.back())
+    const auto* known = known_segment(number, *file);
+    content_ = ZABD_TRY(known ? read_segment_head(*file) : read_contents(*file, std::move(content_)));
+    if (!known && number != numbers_.back() && !old_.contains(number + 1))
         if (const auto next = options_.files->open_to_read(log_->path_of(number + 1))) (*next)->read_ahead();
 
     const SegmentId id{options_.identity, number};
@@ -271,12 +269,12 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     if (first && end_ && first->before != *end_) ZABD_TRY(continue_elsewhere(*first));
     if (first && !begin_) begin_log(first->before);
     begin_records(number);
-    if (preloaded) {
-        if (!first || first->before != preloaded->scan.begin || first->before != reached_)
+    if (known) {
+        if (!first || first->before != known->scan.begin || first->before != reached_)
             return differs_from_preload(options_);
-        skip_records(first->before.zxid, preloaded->scan.end.zxid);
+        skip_records(first->before.zxid, known->scan.end.zxid);
         file->track(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
-        return add_segment({.number = number, .bytes = preloaded->bytes, .file = std::move(file)}, preloaded->scan);
+        return add_segment({.number = number, .bytes = known->bytes, .file = std::move(file)}, known->scan);
     }
     if (first && first->before.zxid <= zxid_limit_) match_preload(first->before);
     auto scan =
@@ -288,7 +286,8 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
 }
 
 /// The end of an epoch, and the position of a truncation, can only be found among the records.
-const LogPrefix::Segment* LogSegments::Opening::preloaded_segment(std::uint64_t number, File& file) const {
+const ClosedSegment* LogSegments::Opening::known_segment(std::uint64_t number, File& file) const {
+    if (const auto old = old_.find(number); old != old_.end()) return &old->second;
     if (!before_preload_end_ || (!truncations_.empty() && truncations_.back().segment > number)) return nullptr;
     const auto found = options_.preloaded->closed.find(number);
     if (found == options_.preloaded->closed.end()) return nullptr;

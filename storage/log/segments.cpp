@@ -333,13 +333,22 @@ std::vector<fs::path> LogSegments::release_through(Zxid zxid) {
     if (offset_ == kBlockBytes) return {};  // the last record is in a closed segment, which must stay
     zxid_released_ = std::max(zxid_released_, zxid);
     std::uint64_t covered_bytes = 0;
-    for (const auto& segment : closed_) covered_bytes += segment.zxid_last <= zxid ? segment.bytes : 0;
+    std::uint64_t closed_bytes = 0;
+    for (const auto& segment : closed_) {
+        covered_bytes += segment.zxid_last <= zxid ? segment.bytes : 0;
+        closed_bytes += segment.bytes;
+    }
+    const auto reaches_oldest = [&] {
+        return closed_.front().zxid_last > reach_.after && closed_bytes <= reach_.bytes_max;
+    };
     std::vector<Closed> released(spare_.begin(), spare_.end());
-    while (covered_bytes > options_.retain_bytes && index_->release(closed_.front().number)) {
+    while (covered_bytes > options_.retain_bytes && !reaches_oldest() && index_->release(closed_.front().number)) {
         covered_bytes -= closed_.front().bytes;
+        closed_bytes -= closed_.front().bytes;
         released.push_back(closed_.front());
         closed_.pop_front();
     }
+    reach_bytes_ = covered_bytes - std::min(covered_bytes, options_.retain_bytes);
     // The newest ones are kept for recycling, so that the numbers of the files on disk have no gap.
     std::size_t dropped = released.size();
     while (dropped > 0 && released.size() - dropped < kSparesMax &&

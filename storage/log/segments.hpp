@@ -71,10 +71,11 @@ Result<void> drop_new_log(FileSystem& files, const std::filesystem::path& direct
 
 class LogSegments {
 public:
-    /// Scans the segments, passes each record after `after` to `visit` in order, cuts a torn tail and opens the log for
-    /// appending. Corruption anywhere else gives ErrorKind::kCorrupt with file and offset, and changes nothing. It is
-    /// corruption too if `after` is older than the oldest record kept, or if a zxid is missing. At the first call of
-    /// `visit`, `scan` already has zxid_begin and the epochs that ended up to `after`.
+    /// Scans the segments but the old ones (old_segments.hpp), passes each record after `after` to `visit` in order,
+    /// cuts a torn tail and opens the log for appending. Corruption anywhere else gives ErrorKind::kCorrupt with file
+    /// and offset, and changes nothing. It is corruption too if `after` is older than the oldest record kept, or if a
+    /// zxid is missing. At the first call of `visit`, `scan` already has zxid_begin and the epochs that ended up to
+    /// `after`.
     static Result<std::unique_ptr<LogSegments>> open(const LogOptions& options, Zxid after,
                                                      const std::function<void(LogRecord)>& visit, LogScan& scan);
 
@@ -123,9 +124,10 @@ public:
     void adopt(Segment next);
 
     /// Releases the segments without records after `zxid`. Keeps the newest LogOptions::retain_bytes of them, those
-    /// that are being read, and the newest segment with a record, which tells where the log ends. Returns the files to
-    /// remove, oldest first.
+    /// within the reach, those that are being read, and the newest segment with a record, which tells where the log
+    /// ends. Returns the files to remove, oldest first.
     std::vector<std::filesystem::path> release_through(Zxid zxid);
+    void set_reach(LogReach reach) { reach_ = reach; }
     /// Stops keeping released segments for recycling. Returns their files, oldest first.
     std::vector<std::filesystem::path> release_spares();
 
@@ -133,6 +135,8 @@ public:
     /// Records after this one can be read.
     [[nodiscard]] Zxid zxid_begin() const { return index_->zxid_begin(); }
     [[nodiscard]] std::uint64_t size_bytes() const;
+    /// What the last release_through() has kept only for the reach. Before the first, what open() did not read.
+    [[nodiscard]] std::uint64_t reach_bytes() const { return reach_bytes_; }
 
 private:
     struct Closed {
@@ -161,6 +165,8 @@ private:
     LogOptions options_;
     LogPosition position_;  // end of the log; everything up to it is durable between calls
     Zxid zxid_released_;
+    LogReach reach_;
+    std::uint64_t reach_bytes_ = 0;
     std::unique_ptr<LogIndex> index_;
 
     std::deque<Closed> closed_;  // oldest first

@@ -9,7 +9,11 @@ namespace zabd::storage {
 
 Result<bool> LogTailer::read_segment(const std::function<void(LogRecord)>& visit) {
     const auto names = ZABD_TRY(options_.files->list(options_.directory));
-    const auto name = std::ranges::find_if(names, [&](const auto& one) { return segment_number(one) >= number_; });
+    if (number_ == 0) old_ = old_segments(options_, names, after_);
+    const auto name = std::ranges::find_if(names, [&](const auto& one) {
+        const auto number = segment_number(one);
+        return number >= number_ && !old_.contains(*number);
+    });
     if (name != names.end()) number_ = segment_number(*name).value_or(number_);
     const SegmentId id{options_.identity, number_}, next{options_.identity, number_ + 1};
     // Asked first, because a segment is only complete if the next one had begun before it was read.

@@ -9,11 +9,10 @@
 #include "base/result.hpp"
 #include "storage/log/format.hpp"
 #include "storage/log/log.hpp"
-#include "storage/log/scan.hpp"
+#include "storage/log/old_segments.hpp"
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,12 +21,8 @@ namespace zabd::storage {
 
 /// The part of a log that has been read.
 struct LogPrefix {
-    struct Segment {
-        std::uint64_t bytes = 0;
-        SegmentScan scan;
-    };
-    std::optional<LogPosition> end;           // nullopt: the zxid at which to begin has not been found yet
-    std::map<std::uint64_t, Segment> closed;  // by number: intact segments that the writer had left
+    std::optional<LogPosition> end;  // nullopt: the zxid at which to begin has not been found yet
+    ClosedSegments closed;           // those that are intact
 };
 
 class LogTailer {
@@ -46,6 +41,7 @@ private:
     LogOptions options_;
     Zxid after_;
     std::uint64_t number_ = 0;  // earlier segments have been read
+    ClosedSegments old_;        // are skipped
     LogPrefix prefix_;
     std::string buffer_;
 };

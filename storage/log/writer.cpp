@@ -130,8 +130,8 @@ std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
     if (std::exchange(found_no_space_, false)) retry_at_ = now + kRetrySpace;
     if (!undropped_.empty() && now < *retry_at_) return std::nullopt;
     SegmentJob job{.drop = std::exchange(undropped_, {}), .build = {}};
-    if (const auto zxid = std::exchange(released_, std::nullopt))
-        job.drop = followed_by(std::move(job.drop), segments_->release_through(*zxid));
+    if (std::exchange(release_due_, false) && released_)
+        job.drop = followed_by(std::move(job.drop), segments_->release_through(*released_));
     // On a full disk a segment is built also to find out whether there is space again.
     const bool wanted =
         retry_at_ || next_requested_ || segments_->wants_next() || (!empty() && !has_batch()) || wants_two_segments();

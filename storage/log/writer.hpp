@@ -58,7 +58,15 @@ public:
     /// Truncates the log (LogSegments::truncate), in order with add(). It is a batch of its own, without records.
     void truncate(Zxid up_to);
     /// The checkpoint holds everything up to `zxid`: segments without later records may be released.
-    void release_through(Zxid zxid) { released_ = zxid; }
+    void release_through(Zxid zxid) {
+        released_ = zxid;
+        release_due_ = true;
+    }
+    /// As Log::set_reach().
+    void set_reach(LogReach reach) {
+        segments_->set_reach(reach);
+        release_due_ = true;
+    }
     /// As Log::request_next_segment().
     void request_next_segment() { next_requested_ = !segments_->has_next(); }
     /// How long the last write_batch() took.
@@ -115,6 +123,7 @@ private:
     std::optional<Zxid> released_;
     std::vector<std::filesystem::path> undropped_;  // to be removed by the next job, oldest first
     std::optional<Instant> retry_at_;               // while the disk is full
+    bool release_due_ = false;
     bool slow_ = false;
     bool next_requested_ = false;
     bool found_no_space_ = false;  // a write failed for lack of space, and retry_at_ is not set for it yet

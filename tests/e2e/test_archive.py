@@ -104,7 +104,7 @@ def test_a_command_that_hangs_holds_up_neither_clients_nor_the_end(tmp_path: pat
 
 def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib.Path) -> None:
     archive = tmp_path / "archive"
-    with admin_server(tmp_path, archiving(archive, backlogMaxMiB=1)) as server:
+    with admin_server(tmp_path, {**archiving(archive, backlogMaxMiB=1), "zabd.log.retainMiB": 0}) as server:
         eventually((server.data_dir / "zabd/archive-position").exists)
         archive.rename(tmp_path / "away")
         create(server, "/a", "/b", "/c", data=bytes(900_000))

@@ -126,7 +126,8 @@ def await_checkpoint(server):
 
 def with_checkpoint(tmp_path):
     """A stopped server whose log no longer begins with the first transaction."""
-    server = admin_server(tmp_path / "server", {**releases.CONFIG, "zabd.checkpoint.quietMs": 100})
+    server = admin_server(tmp_path / "server", {**releases.CONFIG, "zabd.checkpoint.quietMs": 100,
+                                                "zabd.log.retainMiB": 0})
     with server:
         create(server, "/early", "/early/child", *(f"/n{number}" for number in range(300)), data=b"DATA" * 25)
         create(server, *(f"/large{number}" for number in range(4)), data=bytes(900_000))

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 NODES = 40
 # A few dozen writes fill a segment, make a checkpoint, and renew the stable one.
-BUSY = {"preAllocSize": 1024, "snapCount": 20, "tickTime": 50, "maxSessionTimeout": 600_000}
+BUSY = {"preAllocSize": 1024, "snapCount": 20, "tickTime": 50, "maxSessionTimeout": 600_000, "zabd.log.retainMiB": 0}
 Files = list[pathlib.Path]
 
 

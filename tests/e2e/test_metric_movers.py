@@ -365,7 +365,7 @@ def test_a_file_is_damaged(start, meter):
     zabd_archive_gaps_total""")
 def test_the_archive_is_away(start, meter, tmp_path):
     archive = tmp_path / "archive"
-    server = start(archiving(archive, backlogMaxMiB=1))
+    server = start({**archiving(archive, backlogMaxMiB=1), "zabd.log.retainMiB": 0})
     eventually((server.data_dir / "zabd/archive-position").exists)
     archive.rename(tmp_path / "away")
     create(server, "/a", "/b", "/c", data=bytes(900_000))

@@ -138,7 +138,7 @@ TEST_CASE("keys that zabd acts on", "[config]") {
         {"zabd.tlsTicketSeconds=0", [](auto& got) { return got.tls_ticket_seconds == 0; }},
         {"zabd.ioUring=false", [](auto& got) { return !got.net.io_uring; }},
         {"zabd.log.pacing=false", [](auto& got) { return !got.log.pacing; }},
-        {"zabd.log.retainMiB=2", [](auto& got) { return got.log.retain_bytes == 2 << 20; }},
+        {"zabd.log.retainMiB=2", [](auto& got) { return got.log.retain_bytes == 2 << 20 && got.log_retain_is_set; }},
         {"zabd.epochCounterMax=1", [](auto& got) { return got.core.zab.counter_max == 1; }},
         {"zabd.epochCounterMax=4293918719", [](auto& got) { return got.core.zab.counter_max == zab::kCounterMax; }},
         {"zabd.linearizableReads=Yes", [](auto& got) { return got.core.linearizable_reads; }},

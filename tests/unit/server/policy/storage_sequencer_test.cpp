@@ -87,3 +87,13 @@ TEST_CASE_METHOD(Sequenced, "the disk is full until no part waits for space", "[
     CHECK(sequencer.on_tick() == Change::kFreed);
     CHECK(got<core::DiskFull, core::DiskFull>());
 }
+
+TEST_CASE("the log hears of each change of its reach, and has none while the disk is full", "[server][policy]") {
+    StorageSequencer sequencer([](const core::Input&) {});
+    sequencer.start({.log_begin = Zxid::of(1, 2), .logged = Zxid::of(1, 9), .checkpointed = Zxid::of(1, 5)});
+    const auto advance = [&] { return sequencer.advance_reach({.bytes = 1000}, {}, 0, storage::kUnlimitedSpace); };
+    CHECK(advance() == storage::LogReach{Zxid::of(1, 2), 1000});
+    CHECK(!advance());
+    sequencer.set_waits_for_space(StorageSequencer::Part::kHardState, true);
+    CHECK(advance() == storage::LogReach{});
+}

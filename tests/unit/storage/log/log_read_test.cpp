@@ -135,6 +135,23 @@ TEST_CASE("of what a checkpoint covers, the newest part is kept for readers", "[
     CHECK(log->read(Zxid::of(0, begin.counter() - 1), 1 << 20)->empty());
 }
 
+TEST_CASE("the log within the reach is kept, up to its bytes", "[storage][log]") {
+    MemoryFileSystem files;
+    const auto options = options_for(files);
+    const auto log = std::move(open_segments(options).log);
+    fill(*log, files, entries(0, 1, 400));
+    const auto keep = [&](LogReach reach) {
+        log->set_reach(reach);
+        REQUIRE(drop_segments(files, log->release_through(Zxid::of(0, 400))));
+        return log->reach_bytes() / options.segment_bytes;
+    };
+    CHECK(keep({Zxid::of(0, 100), UINT64_MAX}) > 3);
+    CHECK(log->zxid_begin() > Zxid{});
+    CHECK(history_of(*log->read(Zxid::of(0, 100), 1 << 20)) == entries(0, 101, 400));
+    CHECK(keep({Zxid::of(0, 100), 3 * options.segment_bytes}) == 3);
+    CHECK(keep({Zxid::of(0, 400), UINT64_MAX}) == 0);
+}
+
 TEST_CASE("S-15: corruption that a read meets is told with file and offset", "[storage][log]") {
     MemoryFileSystem files;
     const auto options = options_for(files);
