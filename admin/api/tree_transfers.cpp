@@ -53,6 +53,8 @@ http::Response stopped_reply(const ops::subtree::Failure& stopped) {
     if (stopped.effect.empty() && client::may_have_been_applied(stopped.error))  // a read has failed
         return failure_reply(client::Errc::kNotSent, stopped.path);
     const std::string_view effect = stopped.effect.empty() ? kUnchanged : stopped.effect;
+    if (stopped.error == client::Errc::kSnapshotLost)
+        return error_reply(503, "NotServing", fmt::format("{}; {}", stopped.why, effect));
     if (stopped.why.empty() || client::is_retryable(stopped.error))
         return failure_with_effect(stopped.error, stopped.path, effect);
     const auto message = fmt::format("{}; {}", stopped.why, effect);

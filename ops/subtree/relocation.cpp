@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "ops/subtree/move_record.hpp"
+#include "ops/subtree/state_reader.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -74,11 +75,24 @@ public:
 private:
     // --- reading ---
 
-    [[nodiscard]] std::unique_ptr<recipes::subtree::Visits> open() const {
+    /// One pass of a copy. The last one is what is written.
+    class Source : public StateReader {
+    public:
+        Source(Relocator& copy, const recipes::subtree::WalkOptions& options)
+            : StateReader(copy.tree_.client, copy.wanted_.from, options, copy.wanted_.of_keeper),
+              written_(copy.written_) {}
+        ~Source() override { written_.may_be_mixed = may_be_mixed(); }
+
+    private:
+        Written& written_;
+    };
+
+    [[nodiscard]] std::unique_ptr<recipes::subtree::Visits> open() {
         const recipes::subtree::WalkOptions options{
             .detail = written_.nodes == 0 ? Detail::kContents : Detail::kStatAndAcl,
             .window_bytes = supervision_.window_bytes};
-        return std::make_unique<recipes::subtree::Walk>(tree_.client, wanted_.from, options);
+        if (wanted_.moves) return std::make_unique<recipes::subtree::Walk>(tree_.client, wanted_.from, options);
+        return std::make_unique<Source>(*this, options);
     }
 
     asio::awaitable<void> survey() {
@@ -341,6 +355,7 @@ private:
         if (wanted_.moves)
             text += deleted_ == 0 ? ", and nothing was deleted" : fmt::format(", and {} were deleted", deleted_);
         if (has_record()) text += ". Repeat the move to finish it";
+        if (!wanted_.moves) text += ". Delete that before you repeat the copy";
         return text;
     }
 
@@ -354,6 +369,7 @@ private:
     Tree& tree_;
     const Relocation& wanted_;
     Supervision supervision_;
+    Written written_;  // outlives a Source in batches_
     Batches batches_;
     Bounds bounds_;
     NeededCounters counters_;
@@ -375,15 +391,20 @@ private:
     std::map<std::string, std::int64_t> counts_;  // of creations, as the next transaction that deletes must find them
     std::string pin_;                             // its path
     bool pinned_ = false;                         // it may exist
-    Written written_;
     std::size_t deleted_ = 0;
 };
 
 }  // namespace
 
 asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted, Supervision supervision) {
-    Relocator relocator(tree, wanted, std::move(supervision));
-    co_return co_await relocator.run();
+    for (int rereads = 0;; ++rereads) {
+        Relocator relocator(tree, wanted, supervision);
+        try {
+            co_return co_await relocator.run();
+        } catch (const Failure& failure) {
+            if (failure.error != Errc::kSnapshotLost || !failure.effect.empty() || rereads == kRereadsMax) throw;
+        }
+    }
 }
 
 }  // namespace zabd::ops::subtree

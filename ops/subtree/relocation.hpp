@@ -1,5 +1,6 @@
 // Copies or moves a subtree of any size, as tree.hpp describes. All of it is read and checked before the first write.
-// A move that has stopped is finished by repeating it (move_record.hpp).
+// A copy is a state that the subtree had (state_reader.hpp). A move needs no snapshot, because it deletes a node only if
+// that equals its copy. A move that has stopped is finished by repeating it (move_record.hpp).
 #pragma once
 
 #include "ops/subtree/counters.hpp"
@@ -20,6 +21,7 @@ struct Relocation {
     std::optional<Zxid> czxid{};  // of `from`
     std::string pin{};            // if set, the name for a temporary ephemeral child of `from`: see relocation.cpp
     CounterOptions counters{};    // also for a copy
+    bool of_keeper = false;       // only for a copy: the server is ClickHouse Keeper
 };
 
 boost::asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted,

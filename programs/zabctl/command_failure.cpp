@@ -72,6 +72,7 @@ constexpr std::array kExplanations{
                 "connection lost during the request for {}; a write may have been applied"},
     Explanation{Errc::kSessionExpired, kCannotConnect, "the session expired during the request for {}",
                 "KeeperErrorCode = Session expired for {}"},
+    Explanation{Errc::kSnapshotLost, kCannotConnect, "the read of {} was interrupted; try again"},
     Explanation{Errc::kClosed, kCannotConnect, "connection closed during the request for {}"},
     Explanation{Errc::kOperationTimeout, kTimeout, "no reply for {} within --timeout; a write may have been applied"},
     Explanation{Errc::kNotSent, kTimeout, "no connection for the request for {} within --timeout; nothing was sent"},

@@ -106,6 +106,14 @@ def before(op, count, act):
     return decide
 
 
+def without_feeds(decide=lambda op, frame, send: send()):
+    """For relay(): the server ignores requests for snapshots and feeds, as ZooKeeper and zabd 0.6 do."""
+    def spoil(op, frame, send):
+        plain = frame.removesuffix(b"zabd-subtree") if op == Op.EXISTS else frame
+        return decide(op, plain, lambda: send(struct.pack(">i", len(plain)) + plain))
+    return spoil
+
+
 # --- size ---
 
 def test_every_command_handles_a_flooded_node(server, zk, base):
@@ -116,7 +124,8 @@ def test_every_command_handles_a_flooded_node(server, zk, base):
     assert ask(server.address, "find", base, "--data", "3499").split() == [max(paths)]
     assert "3501 nodes copied" in ask(server.address, "cp", paths[0], f"{base}/b")
     assert "3501 nodes moved" in ask(server.address, "mv", f"{base}/b", f"{base}/c", "--in-parts")
-    assert ask(server.address, "export", f"{base}/c") == ask(server.address, "export", paths[0])
+    moved, original = (ask(server.address, "export", path) for path in (f"{base}/c", paths[0]))
+    assert moved.partition(" at position ")[0] == original.partition(" at position ")[0]
     assert json.loads(ask(server.address, "setAcl", "-R", paths[0], "world:anyone:rd", "--json"))["nodes"] == 3501
     assert json.loads(ask(server.address, "deleteall", base, "--json"))["deleted"] == 7003
     assert not zk.exists(base)
@@ -175,7 +184,7 @@ def test_all_parents_of_a_level_are_listed_in_one_round_trip(server, zk, base, c
         held.append(send)
         while held and all(count == parents[level] for level, count in listed.items()):
             held.pop(0)()
-    with relay([server.port], hold_a_level) as far:
+    with relay([server.port], without_feeds(hold_a_level)) as far:
         ask(far, *command, base)
     assert listed == parents
 
@@ -217,7 +226,7 @@ def test_an_export_has_an_acl_that_was_set_after_the_listing(server, zk, base):
         if op == Op.GET_DATA and b"/late" in frame:
             zk.set_acls(f"{base}/late", [*READ_ONLY, make_acl("world", "anyone", admin=True)])
         send()
-    with relay([server.port], protect) as far:
+    with relay([server.port], without_feeds(protect)) as far:
         assert '"acl":["world:anyone:r"' in ask(far, "export", base)
 
 

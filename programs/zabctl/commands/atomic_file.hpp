@@ -27,6 +27,8 @@ public:
 
     [[nodiscard]] std::ostream& stream() { return stream_; }
     [[nodiscard]] bool is_terminal() const;
+    /// What is written cannot be taken back.
+    [[nodiscard]] bool is_direct() const { return temporary_.empty(); }
     /// Throws if a write has failed.
     void check() const;
     /// Syncs the temporary file to disk, then renames it to its target.

@@ -1,7 +1,9 @@
 // `cp` and `mv`: copy or move a subtree to a path that does not exist yet.
 #include "base/text.hpp"
 #include "ops/subtree/relocation.hpp"
+#include "ops/subtree/state_reader.hpp"
 #include "programs/zabctl/command.hpp"
+#include "programs/zabctl/commands/export_format.hpp"
 #include "programs/zabctl/subtree_writes.hpp"
 #include "znode/path.hpp"
 
@@ -26,6 +28,7 @@ protected:
         check_paths(context);
         auto* client = co_await context.client();
         wanted_.pin = ops::subtree::kPinPrefix + hex(client->session_id());
+        if (!wanted_.moves) wanted_.of_keeper = co_await is_keeper(context);
         auto tree = tree_of(context, *client);
         Progress progress(context.output, "");
         auto relocation = ops::subtree::relocate(tree, wanted_, shown_in(progress));
@@ -47,6 +50,7 @@ private:
     void show(const ops::subtree::Written& written, const Output& output) const {
         output.show({{"source", wanted_.from}, {"target", wanted_.to}, {verb(), written.nodes}},
                     fmt::format("{} nodes {}", written.nodes, verb()));
+        if (written.may_be_mixed) output.warning(ops::subtree::kMixedState);
         if (written.counters_warning) output.warning(*written.counters_warning);
         if (written.ephemerals != 0)
             output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));

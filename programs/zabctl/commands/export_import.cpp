@@ -1,19 +1,20 @@
 // `export` and `import`: subtrees as JSON lines, one node per line, parents before their children (export_format.hpp).
 //
-// Memory holds one batch of nodes, and what a Walk or an ImportCheck keeps.
+// Memory holds one batch of nodes, and what a StateReader or an ImportCheck keeps.
 // `import` also reads the export of the HTTP endpoint. It reads its input three times: to check the file, to ask the
 // server, and to write.
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/export_file.hpp"
 #include "ops/subtree/import.hpp"
 #include "ops/subtree/import_check.hpp"
+#include "ops/subtree/state_reader.hpp"
 #include "programs/zabctl/command.hpp"
 #include "programs/zabctl/commands/atomic_file.hpp"
 #include "programs/zabctl/commands/export_format.hpp"
 #include "programs/zabctl/output.hpp"
+#include "programs/zabctl/paced_output.hpp"
 #include "programs/zabctl/skipped_nodes.hpp"
 #include "programs/zabctl/subtree_writes.hpp"
-#include "recipes/subtree/walk.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -22,7 +23,6 @@
 
 #include <cerrno>
 #include <cstring>
-#include <iostream>
 #include <optional>
 
 namespace zabd::zabctl {
@@ -30,7 +30,6 @@ namespace {
 
 namespace asio = boost::asio;
 using recipes::subtree::Unreadable;
-using recipes::subtree::Walk;
 
 // --- export ---
 
@@ -39,7 +38,11 @@ class Export : public Command {
     std::string file_;
     ExportFormat format_;
     bool strict_ = false;
+    bool with_position_ = false;
+    std::optional<AtomicFile> staged_;  // nullopt: it goes to standard output at once
     bool to_terminal_ = false;
+    std::string unwritten_;
+    std::optional<wire::Position> position_;
     std::size_t nodes_ = 0;
     std::size_t acls_hidden_ = 0;
     SkippedNodes skipped_;
@@ -52,32 +55,53 @@ class Export : public Command {
             ->type_name("FILE");
         app.add_flag("--strict", strict_, "Write nothing if an ACL hides any node or digest");
         app.add_flag("--stat", format_.with_stat, "Also write versions, zxids and times, for `zabd import --tree`");
+        app.add_flag("--position", with_position_, "Also write the position into the last line, for `watch --since`");
     }
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
         format_.of_keeper = co_await is_keeper(context);
-        std::optional<AtomicFile> file;
-        if (!file_.empty()) {
-            file.emplace(file_);
-        } else if (strict_) {
-            file.emplace();
+        for (int rereads = 0;; ++rereads) {
+            begin();
+            try {
+                co_await write(*client, context.output);
+                break;
+            } catch (const recipes::subtree::Failure& failure) {
+                const bool revocable = staged_ && !staged_->is_direct();
+                if (failure.error != client::Errc::kSnapshotLost || !revocable || rereads == ops::subtree::kRereadsMax)
+                    throw;
+            }
+            context.output.message("zabctl: the read was interrupted; beginning again");
         }
-        to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
-        co_await write(*client, file ? file->stream() : std::cout, context.output);
-        if (file) file->commit();
-        if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
-        context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
+        if (staged_) staged_->commit();
+        context.output.message(fmt::format("zabctl: {} nodes exported{}", nodes_,
+                                           position_ ? " at position " + wire::position_text(*position_) : ""));
         skipped_.report();
         report_hidden_digests();
     }
 
-    asio::awaitable<void> write(client::Client& client, std::ostream& out, const Output& output) {
+    void begin() {
+        if (!file_.empty()) {
+            staged_.emplace(file_);
+        } else if (strict_) {
+            staged_.emplace();
+        }
+        to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : staged_->is_terminal();
+        unwritten_.clear();
+        nodes_ = acls_hidden_ = 0;
+        skipped_ = {};
+    }
+
+    asio::awaitable<void> write(client::Client& client, const Output& output) {
+        constexpr std::size_t kBufferBytes = 32 << 10;
         const auto unreadable = strict_ ? Unreadable::kFail : Unreadable::kSkipBelowRoot;
-        Walk walk(client, path_,
-                  {.detail = recipes::subtree::Detail::kContents, .unreadable = unreadable, .sorted = true});
+        ops::subtree::StateReader reader(
+            client, path_, {.detail = recipes::subtree::Detail::kContents, .unreadable = unreadable, .sorted = true},
+            format_.of_keeper);
         Progress progress(output, "nodes exported");
-        while (auto visit = co_await walk.next()) {
+        while (auto visit = co_await reader.next()) {
+            if (with_position_ && !reader.position())
+                throw Failure(kFailed, "the server has no positions: --position needs zabd 0.7 or later");
             if (is_system_path(visit->path)) continue;
             if (!visit->readable) {
                 skipped_.add(visit->path);
@@ -87,19 +111,35 @@ class Export : public Command {
             auto object = format_.line(node, relative(node.path));
             if (!object) continue;
             if (++nodes_ == 1) (*object)["end_line"] = true;
-            write_line(*object, out);
+            add_line(*object);
+            if (unwritten_.size() >= kBufferBytes) co_await flush();
             acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
             if (strict_) report_hidden_digests();
             if (!to_terminal_) progress.add(1);
         }
+        position_ = reader.position();
         Json end{{"end", true}, {"nodes", nodes_}};
         if (!skipped_.empty()) end["hidden_by_acls"] = true;
-        write_line(end, out);
+        if (with_position_)
+            end["position"] = wire::position_text(*position_);  // otherwise equal trees give equal files
+        add_line(end);
+        co_await flush();
+        progress.pause();
+        if (reader.may_be_mixed()) output.warning(ops::subtree::kMixedState);
     }
 
-    void write_line(const Json& object, std::ostream& out) const {
-        out << (to_terminal_ ? json_for_terminal(object.dump()) : object.dump()) << '\n';
-        if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
+    void add_line(const Json& object) {
+        unwritten_.append(to_terminal_ ? json_for_terminal(object.dump()) : object.dump()).push_back('\n');
+    }
+
+    asio::awaitable<void> flush() {
+        if (staged_) {
+            staged_->stream() << unwritten_;
+            staged_->check();
+        } else {
+            co_await print_paced(unwritten_);
+        }
+        unwritten_.clear();
     }
 
     void report_hidden_digests() const {
@@ -243,6 +283,7 @@ CommandFamily export_import_commands() {
             {
                 entry<Export>("export", "Exports a subtree as JSON lines"),
                 entry<Import>("import", "Creates a subtree from an export"),
+                apply_command(),
             }};
 }
 
