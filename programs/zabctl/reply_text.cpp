@@ -86,6 +86,8 @@ std::string text_of(const client::AclList& acl) {
 
 std::string text_of(const client::Event& event) {
     if (event.type == client::EventType::kState) return fmt::format("connection {}", name_of(event.state));
+    if (event.type == client::EventType::kLagged && !event.path.empty())
+        return fmt::format("events may be missing, as after a change of an ACL: read again {}", event.path);
     if (event.type == client::EventType::kLagged)
         return "events were dropped because they came too fast: read the nodes again";
     const auto zxid = event.zxid.value == 0 ? std::string() : fmt::format("  zxid {}", hex(event.zxid.value));

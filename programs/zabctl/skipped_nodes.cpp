@@ -14,12 +14,15 @@ void SkippedNodes::add(std::string path) {
     if (++count_ <= kNamedPaths) first_.push_back(std::move(path));
 }
 
-void SkippedNodes::report() const {
-    if (count_ == 0) return;
+std::string SkippedNodes::text() const {
     const auto more = count_ > first_.size() ? fmt::format(" and {} more", count_ - first_.size()) : std::string();
-    throw Failure(kNotAllowed, fmt::format("skipped nodes whose ACL does not permit reading: {}{}; --auth "
-                                           "scheme:credentials or `addauth` adds an identity",
-                                           fmt::join(first_, ", "), more));
+    return fmt::format(
+        "nodes whose ACL does not permit reading: {}{}; --auth scheme:credentials or `addauth` adds an identity",
+        fmt::join(first_, ", "), more);
+}
+
+void SkippedNodes::report() const {
+    if (count_ != 0) throw Failure(kNotAllowed, "skipped " + text());
 }
 
 }  // namespace zabd::zabctl

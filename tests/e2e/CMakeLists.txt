@@ -56,10 +56,10 @@ endmacro()
 # For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; what releases left; the project.
 zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
-    client recipes zabctl zabctl_arguments data_moves first_mistakes init
+    client recipes zabctl zabctl_arguments zabctl_watch zabctl_snapshots apply changelog data_moves first_mistakes init
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
     copies evidence unlisted lock_paths ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
-    http_arguments http_conditions http_connections http_reads http_roles http_waiters
+    http_arguments http_changes http_conditions http_connections http_reads http_roles http_waiters
     releases released_input released_output released_programs
     hazards manual reference runner)
 zabd_label(library examples programs service_churn simple_fetched simple_library source_archive subproject)

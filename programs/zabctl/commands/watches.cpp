@@ -1,10 +1,17 @@
 #include "programs/zabctl/command.hpp"
+#include "programs/zabctl/job/job_runner.hpp"
+#include "programs/zabctl/paced_output.hpp"
 #include "programs/zabctl/shell/shell.hpp"
+#include "programs/zabctl/watch/follower.hpp"
+#include "programs/zabctl/watch/runs.hpp"
+#include "recipes/attempts.hpp"
 
+#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <chrono>
+#include <exception>
 
 namespace zabd::zabctl {
 namespace {
@@ -14,37 +21,148 @@ using client::EventType;
 using client::WatcherType;
 
 class WatchCommand : public Command {
-    std::string path_;
-    bool recursive_ = false;
+    Followed followed_;
     std::uint64_t count_ = 0;
+    std::string since_;
+    bool positions_ = false;
+    std::string line_;
+    double settle_seconds_ = 0.2;
+
+    std::uint64_t seen_ = 0;
+    std::optional<wire::Position> printed_;  // all events up to here
+    std::optional<wire::Position> told_;     // by --positions
+    bool ended_ = false;                     // one of the two operations of print_while_read()
+    std::exception_ptr failure_;             // of the first that has ended
 
     void declare(CLI::App& app) override {
-        path_argument(app, path_);
-        app.add_flag("-r,--recursive", recursive_, "Also watch all nodes below it");
-        app.add_option("-n,--count", count_, "Exit after N events; 0 means run until interrupted (default: 0)")
+        path_argument(app, followed_.path);
+        app.add_flag("-r,--recursive", followed_.recursive, "Also watch all nodes below it");
+        app.add_option("-n,--count", count_,
+                       "Exit after N events, or N runs of --exec; 0 means run until interrupted (default: 0)")
             ->type_name("N");
+        app.add_option("--since", since_, "Begin after this position, and fail instead of missing a change")
+            ->type_name("POSITION");
+        auto* positions = app.add_flag("--positions", positions_,
+                                       "Also print each new position, and fail instead of missing a change");
+        auto* data = app.add_flag("--data", followed_.values, "With --json, also print the new values");
+        auto* exec = app.add_option("--exec", line_,
+                                    "Instead of printing events, run this line for sh at first and after changes. It "
+                                    "gets the nodes as JSON lines on standard input")
+                         ->type_name("LINE")
+                         ->excludes(positions, data);
+        app.add_option("--settle", settle_seconds_,
+                       "Run when nothing has changed for this time, or after ten times as long (default: 200ms)")
+            ->transform(time_in_seconds())
+            ->check(above_zero())
+            ->type_name(kTimeType)
+            ->needs(exec);
     }
 
     asio::awaitable<void> run(Context& context) override {
-        auto* client = co_await context.client();
-        auto watch = co_await at(path_, client->watch(path_, recursive_));
-        context.output.message(fmt::format("zabctl: watching {}; press Ctrl-C to stop", path_));
-        for (std::uint64_t seen = 0; count_ == 0 || seen < count_;) {
-            const auto event = co_await at(path_, watch.next());
-            seen += event.type == EventType::kState ? 0 : 1;
-            show(event, context.output);
+        if (!since_.empty()) followed_.since = wire::parse_position(since_);
+        if (!since_.empty() && !followed_.since)
+            throw Failure(kUsage,
+                          fmt::format("--since: '{}' is no position, such as 2f3a9c0d11e84b76-0x200000007", since_));
+        if (followed_.values && !context.output.json()) throw Failure(kUsage, "--data needs --json");
+        followed_.exact = line_.empty() && (followed_.since || positions_ || followed_.values);
+        Follower follower(context, followed_);
+        co_await follower.begin();
+        if (line_.empty()) co_await follower.report_unreadable();
+        const auto position = follower.position();
+        context.output.message(fmt::format("zabctl: watching {}{}; press Ctrl-C to stop", followed_.path,
+                                           position ? " since " + wire::position_text(*position) : ""));
+        if (line_.empty()) co_return co_await print_while_read(follower, context.output);
+        auto runs = run_after_changes(context, follower, {line_, millis_of(settle_seconds_), count_});
+        context.exit_code = co_await std::move(runs);
+    }
+
+    /// Without an event to write, `watch | head -1` would never end.
+    asio::awaitable<void> print_while_read(Follower& follower, const Output& output) {
+        using namespace asio::experimental::awaitable_operators;
+        try {
+            co_await (noting_failure(print_events(follower, output)) || noting_failure(until_unread()));
+            if (failure_) std::rethrow_exception(failure_);
+        } catch (const Failure& failure) {
+            if (failure.code() != kPositionTooOld && failure.code() != kOtherHistory) tell_position(output);
+            throw;
+        } catch (...) {
+            tell_position(output);
+            throw;
         }
     }
 
-    void show(const client::Event& event, const Output& output) const {
-        const auto now = std::chrono::time_point_cast<std::chrono::seconds>(std::chrono::system_clock::now());
-        const auto time = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", now);
-        auto value = json_of(event);
-        value["time"] = time;
-        output.show(value, fmt::format("{}  {}", time, text_of(event)));
-        if (event.type == EventType::kState && event.state == client::State::kConnected) {
-            output.message("zabctl: reconnected; events in between were missed");
+    /// Does not throw, because || would then wait for the other operation.
+    asio::awaitable<void> noting_failure(asio::awaitable<void> operation) {
+        try {
+            co_await std::move(operation);
+        } catch (...) {
+            if (!ended_) failure_ = std::current_exception();
         }
+        ended_ = true;
+    }
+
+    static asio::awaitable<void> until_unread() {
+        for (;; co_await recipes::pause_for(client::Millis(500))) require_reader();
+    }
+
+    void tell_position(const Output& output) const {
+        if (printed_) output.message("zabctl: to resume, add --since " + wire::position_text(*printed_));
+    }
+
+    asio::awaitable<void> print_events(Follower& follower, const Output& output) {
+        co_await print_position(follower.position(), output);
+        while (!has_enough()) {
+            const auto events = co_await follower.next();
+            auto event = events.begin();
+            // With positions, -n finishes a transaction, because there is no position within one.
+            for (; event != events.end() && (!has_enough() || (followed_.exact && is_within(event[-1]))); ++event)
+                co_await print_event(*event, output);
+            co_await print_position(event == events.end() ? follower.position() : printed_, output);
+        }
+    }
+
+    [[nodiscard]] bool has_enough() const { return count_ != 0 && seen_ >= count_; }
+    /// Whether more events of its transaction follow.
+    [[nodiscard]] static bool is_within(const WatchEvent& event) {
+        return event.position && event.position->zxid != event.event.zxid;
+    }
+
+    asio::awaitable<void> print_event(const WatchEvent& shown, const Output& output) {
+        const auto& event = shown.event;
+        auto value = json_of(event);
+        value["time"] = utc_text(shown.time_ms);
+        if (shown.position) value["position"] = wire::position_text(*shown.position);
+        if (shown.data) put_data(value, *shown.data);
+        if (!shown.readable) value["readable"] = false;
+        const auto line = line_of(value, text_of(event), output);
+        co_await print_paced(line);
+        if (shown.position) printed_ = shown.position;
+        seen_ += event.type == EventType::kState ? 0 : 1;
+        if (!shown.readable)
+            output.warning(
+                fmt::format("the ACL of {} does not permit reading, so only its deletion will be shown", event.path));
+        if (event.type == EventType::kState && event.state == client::State::kConnected && !printed_)
+            output.message("zabctl: reconnected; events in between were missed");
+    }
+
+    asio::awaitable<void> print_position(std::optional<wire::Position> position, const Output& output) {
+        printed_ = position;
+        if (!positions_ || std::exchange(told_, position) == position) co_return;
+        const auto now = std::chrono::system_clock::now().time_since_epoch();
+        const auto text = wire::position_text(*position);
+        const auto time = utc_text(std::chrono::duration_cast<client::Millis>(now).count());
+        const auto line =
+            line_of({{"event", "position"}, {"time", time}, {"position", text}}, "position " + text, output);
+        co_await print_paced(line);
+    }
+
+    [[nodiscard]] static std::string line_of(const Json& value, const std::string& text, const Output& output) {
+        if (output.json()) return printed_json(value) + '\n';
+        return fmt::format("{}  {}\n", value.at("time").get<std::string>(), one_line(text));
+    }
+
+    [[nodiscard]] static std::string utc_text(std::int64_t ms) {
+        return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(static_cast<std::time_t>(ms / 1000)));
     }
 };
 
@@ -146,7 +264,7 @@ CommandFamily watch_commands() {
     return {
         "Watching",
         {
-            entry<WatchCommand>("watch", "Prints the events of a node or of a subtree as they happen"),
+            entry<WatchCommand>("watch", "Prints the events of a node or of a subtree, or runs a command after them"),
             entry<AddWatch>("addWatch", "Adds a persistent watch, whose events the shell prints as they happen",
                             CommandUse::kShellOnly),
             entry<ListWatches>("watches", "Lists the watches of this session", CommandUse::kShellOnly),

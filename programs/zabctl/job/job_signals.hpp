@@ -1,5 +1,5 @@
-// zabctl's signals during `lock`, `elect` and `register`. Asio's handler cannot serve here, because it does not tell
-// Ctrl-C, which the job gets too, from a SIGINT that was sent to zabctl alone.
+// zabctl's signals during `lock`, `elect`, `register` and `watch --exec`. Asio's handler cannot serve here, because it does
+// not tell Ctrl-C, which the job gets too, from a SIGINT that was sent to zabctl alone.
 //
 // - While there is a job, SIGINT and SIGTERM ask the supervisor to stop it, unless they are ignored.
 // - SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGWINCH and real-time signals are passed to the command as they are.

@@ -253,6 +253,7 @@ void supervise(int socket, int running, JobOptions options, const JobTerminal& t
     ::prctl(PR_SET_PDEATHSIG, SIGCONT);     // in case it is stopped then
     JobReport report;
     try {
+        if (options.input != STDIN_FILENO) or_throw(::dup2(options.input, STDIN_FILENO));
         report = Supervisor(socket, running, options, terminal).run(options.words);
     } catch (const std::system_error& error) {
         report.start_error = error.code().value();

@@ -25,6 +25,7 @@ struct JobOptions {
     std::vector<std::string> words;  // the program, which is searched in PATH, and its arguments
     JobLease lease;
     Millis grace{};  // see StopSchedule
+    int input = 0;   // the descriptor that becomes its standard input
 };
 
 /// From zabctl to the supervisor.
