@@ -4,6 +4,8 @@
 #include "wire/connect.hpp"
 #include "wire/place_request.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -78,6 +80,12 @@ void Client::greeted(std::string_view frame) {
             framed(wire::encoded(wire::RequestHeader{kXidLogin, OpCode::kSasl}) + wire::encoded(wire::SaslToken{})));
     rearm_watches();
     if (again_) ask(*std::exchange(again_, std::nullopt));
+    if (options_.follower) {
+        // The server must have applied the follower's position.
+        ask({.op = OpCode::kSync, .path = "/", .body = wire::encoded(wire::PathRequest{"/"})});
+        options_.follower->on_loss();
+        carry_for_follower();
+    }
     think();
     if (on_progress) on_progress();
 }
@@ -184,6 +192,18 @@ void Client::think() {
     ask(about_lock ? *about_lock : workload_.next());
 }
 
+void Client::carry_for_follower() {
+    auto& follower = *options_.follower;
+    if (follower.retired()) return;
+    after(follower.pause(), [this] { carry_for_follower(); });
+    const auto request = closing_ ? std::nullopt : follower.next();
+    if (!request) return;
+    const auto& root = follower.subject().root;
+    ask({.op = OpCode::kExists,
+         .path = root,
+         .body = wire::encoded(wire::ReadRequest{root, false}) + wire::encoded(*request).append(wire::kSubtreeMark)});
+}
+
 void Client::ask_if_open(const ClientRequest& request) {
     if (open()) ask(request);
 }
@@ -232,6 +252,7 @@ void Client::take(std::string_view frame) {
         return contender_.on_event(heard.event->type);
     }
     if (heard.event) return take_event(*heard.event, heard.header.zxid == kZxidUnknown);
+    if (heard.header.xid == wire::kXidFeed) return options_.follower->on_batch(batch_of(heard.header, heard.body));
     if (heard.header.xid != kXidLogin) take_reply(heard.header, heard.body);
 }
 
@@ -255,9 +276,25 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
     tell([&](Checker& checker) { checker.on_client_reply(id_, sent, header, body); });
     asked_.pop_front();
     zxid_seen_ = std::max(zxid_seen_, header.zxid);
-    learn(request, header.error, body);
+    is_about_subtree(request.op, request.body) ? take_subtree_reply(header, body) : learn(request, header.error, body);
     if (probing_ && header.error == ErrorCode::kOk && expects_txn(request.op)) ++probes_answered_;
     if (on_progress) on_progress();
+}
+
+FeedBatch Client::batch_of(const wire::ReplyHeader& header, std::string_view body) const {
+    wire::Decoder in(body);
+    wire::BatchHead head;
+    wire::decode(in, head);
+    ZABD_ASSERT(!in.failed());
+    const auto& server = *servers_[server_];
+    return {head, std::string(in.rest()), server.id(), header.zxid, header.zxid, server.log_begin_max()};
+}
+
+void Client::take_subtree_reply(const wire::ReplyHeader& header, std::string_view body) {
+    wire::Decoder in(body);
+    if (header.error != ErrorCode::kOk || in.get_int() != wire::kSubtreeTag)
+        options_.follower->subject().misled(fmt::format("its request fails with {}", static_cast<int>(header.error)));
+    if (!in.rest().empty()) options_.follower->on_page(batch_of(header, in.rest()));
 }
 
 void Client::learn(const ClientRequest& asked, ErrorCode error, std::string_view body) {

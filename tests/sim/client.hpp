@@ -5,6 +5,7 @@
 
 #include "tests/sim/client_protocol.hpp"
 #include "tests/sim/contender.hpp"
+#include "tests/sim/follower.hpp"
 #include "tests/sim/link.hpp"
 #include "tests/sim/locker.hpp"
 #include "tests/sim/oracle.hpp"
@@ -26,10 +27,11 @@ struct ClientOptions {
     Duration think_min = milliseconds(1);
     Duration think_max = seconds(2);
     Mix mix;
-    bool pinned = false;        // stays with the server that it connected to first
-    int looks_per_timeout = 6;  // how often it checks whether to ping, and whether its server is silent
-    bool logs_in = false;       // with SASL, on each connection
-    Xid xid_last = 0;           // its xids go on after this one
+    bool pinned = false;           // stays with the server that it connected to first
+    int looks_per_timeout = 6;     // how often it checks whether to ping, and whether its server is silent
+    bool logs_in = false;          // with SASL, on each connection
+    Xid xid_last = 0;              // its xids go on after this one
+    Follower* follower = nullptr;  // whose requests it carries beside its own
 };
 
 class Client final : public LinkEnd {
@@ -82,7 +84,11 @@ private:
     void take_reply(const wire::ReplyHeader& header, std::string_view body);
     void learn(const ClientRequest& asked, wire::ErrorCode error, std::string_view body);
 
+    [[nodiscard]] FeedBatch batch_of(const wire::ReplyHeader& header, std::string_view body) const;
+    void take_subtree_reply(const wire::ReplyHeader& header, std::string_view body);
+
     void think();
+    void carry_for_follower();
     void ask(const ClientRequest& request);
     void send(Xid xid, const ClientRequest& request);
     void rearm_watches();

@@ -36,6 +36,7 @@ struct Totals {
     Duration virtual_time{0};
     std::uint64_t reconfigs = 0;
     FaultCounts faults;
+    FeedCounts fed;
 };
 
 std::string option_of(Planted planted) {
@@ -48,17 +49,18 @@ std::string replay_line(const WorldOptions& options, bool restores) {
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
     std::string changes = options.changes ? " --changes" : "";
     if (!options.changes.value_or("").empty()) changes += " --only " + *options.changes;
-    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
-                       restores ? " --restore" : "", options.reconfigures ? " --reconfigure" : "",
-                       options.crowded ? " --crowded" : "", options.aged ? " --aged" : "",
-                       options.racing_reads ? " --racing-reads" : "", options.queues ? " --queues" : "",
-                       options.local_clients ? " --local-clients" : "", option_of(options.planted));
+    return fmt::format(
+        "zabd-sim --seed {}{}{}{}{}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
+        restores ? " --restore" : "", options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "",
+        options.aged ? " --aged" : "", options.racing_reads ? " --racing-reads" : "", options.queues ? " --queues" : "",
+        options.local_clients ? " --local-clients" : "", options.feeds ? " --feeds" : "", option_of(options.planted));
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
     if (prints_hash) fmt::print("{} {:016x}\n", seed, world.hash());
     totals.virtual_time += world.virtual_time();
     if constexpr (requires { world.reconfigs(); }) totals.reconfigs += world.reconfigs();
+    if constexpr (requires { world.fed(); }) totals.fed.add(world.fed());
     totals.faults.add(world.faults());
 }
 
@@ -80,6 +82,7 @@ void run_restored_worlds(WorldOptions options, bool prints_hash, Totals& totals)
     auto origin = former.run_to_disaster(kWays[seed % std::size(kWays)]);
     auto token = former.history().zxid_committed();
     options.origin = &origin;
+    options.former_position = former.followed_position();
     for (const std::uint64_t again : {1, 2}) {
         options.seed = seed + (again << 32);
         World world(options);
@@ -151,6 +154,29 @@ void report(const Totals& totals, std::chrono::duration<double> took) {
     for (const auto& kind : fault_kinds()) {
         fmt::print("  {:<9} {:<32} {:>9}\n", kind.group, kind.name, totals.faults.of(kind.fault));
     }
+    if (totals.fed.of(Fed::kSnapshot) == 0) return;
+    for (std::size_t kind = 0; kind < kFedKinds.size(); ++kind)
+        fmt::print("  {:<9} {:<32} {:>9}\n", "followers", kFedKinds[kind].name, totals.fed.counts[kind]);
+}
+
+/// Exit code. Followers must have met every case, and far more changes than reasons to read again.
+int demand_fed(const Totals& totals, bool crowded, bool restores) {
+    const auto& fed = totals.fed;
+    int exit = kPassed;
+    for (std::size_t kind = 0; kind < kFedKinds.size(); ++kind) {
+        const auto floor = kFedKinds[kind].per_10_seeds * totals.seeds / 10;
+        const bool applies =
+            (crowded || Fed(kind) != Fed::kUnlistedEnd) && (restores || Fed(kind) != Fed::kOtherHistory);
+        if (!applies || fed.counts[kind] >= floor) continue;
+        fmt::print(stderr, "FAILED: followers met '{}' {} times, and {} are the least\n", kFedKinds[kind].name,
+                   fed.counts[kind], floor);
+        exit = kTame;
+    }
+    const auto changes = fed.of(Fed::kChange) + fed.of(Fed::kChangeForLookup);
+    const auto doubts = fed.of(Fed::kReadAgain) - fed.of(Fed::kUnlistedEnd) + fed.of(Fed::kTooOld);
+    if (changes >= 3 * doubts) return exit;
+    fmt::print(stderr, "FAILED: followers got {} changes, and had to read again {} times\n", changes, doubts);
+    return kTame;
 }
 
 /// Exit code.
@@ -185,7 +211,8 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
     app.add_flag("--keep-going", sweep.keeps_going, "run the other seeds though one has failed");
     app.add_flag("--trace", sweep.options.trace, "print what happens");
     app.add_flag("--report", sweep.prints_report, "print counts at the end");
-    app.add_flag("--floors", sweep.wants_floors, "fail if a kind of fault was too rare; of 800 seeds or more");
+    app.add_flag("--floors", sweep.wants_floors,
+                 "fail if a kind of fault was too rare, of 800 seeds or more; with --feeds, a case of the followers");
     app.add_flag("--hashes", sweep.prints_hashes, "print each seed and its hash");
     app.add_flag("--no-faults", no_faults, "let nothing go wrong");
     app.add_option("--servers", sweep.options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
@@ -219,6 +246,8 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
     app.add_flag("--racing-reads", sweep.options.racing_reads,
                  "busy clients of distant members, with linearizable reads")
         ->excludes("--degraded", "--mishandled", "--changes", "--careless", "--floors");
+    app.add_flag("--feeds", sweep.options.feeds, "followers read subtrees and follow their changes")
+        ->excludes("--degraded", "--mishandled", "--changes", "--careless");
     app.add_option("--only", only_change, "only this kind of change")
         ->needs("--changes")
         ->check(
@@ -230,8 +259,9 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
     if (!planted.empty() && sweep.options.planted.is(Bug::kNone)) return kUsage;
     sweep.options.faults = !no_faults;
     if (changes) sweep.options.changes = only_change;
-    if (sweep.wants_floors && (no_faults || sweep.options.voters != 0 || sweep.options.reconfigures ||
-                               sweep.options.crowded || sweep.restores))
+    if (sweep.wants_floors && !sweep.options.feeds &&
+        (no_faults || sweep.options.voters != 0 || sweep.options.reconfigures || sweep.options.crowded ||
+         sweep.restores))
         return kUsage;  // they are those of the usual mixture
     if (sweep.seeds == 0 && sweep.minutes == 0) {
         sweep.seeds = 1;
@@ -265,7 +295,8 @@ int run_sweep(Sweep sweep) {
     }
     if (sweep.prints_report) report(totals, took());
     if (first_failure != kPassed) return first_failure;
-    return sweep.wants_floors ? demand_floors(totals) : static_cast<int>(kPassed);
+    if (!sweep.wants_floors) return kPassed;
+    return sweep.options.feeds ? demand_fed(totals, sweep.options.crowded, sweep.restores) : demand_floors(totals);
 }
 
 }  // namespace

@@ -28,11 +28,6 @@ std::int32_t version_after(std::int32_t version) { return version == -2 ? 0 : wr
 
 bool may(const Model::Node& node, std::int32_t permission) { return (node.permissions & permission) != 0; }
 
-std::int32_t permissions_in(const std::optional<wire::AclList>& acl) {
-    ZABD_ASSERT(acl && acl->size() == 1);
-    return acl->front().permissions;
-}
-
 template <class Record>
 Record next(wire::Decoder& in) {
     Record record{};
@@ -58,6 +53,11 @@ Model::Kind kind_of(CreateMode mode) {
 }
 
 }  // namespace
+
+std::int32_t permissions_in(const wire::AclList& acl) {
+    ZABD_ASSERT(acl.size() == 1 || (acl.size() == 2 && acl.back().id.id == kFriendAddress));
+    return acl.front().permissions | (acl.size() == 1 ? 0 : kFriendReads);
+}
 
 Model::Model() {
     Node node;
@@ -197,7 +197,7 @@ Model::Done Model::create(OpCode op, const wire::CreateRequest& request, std::in
     if (request.data) node.data = std::string(*request.data);
     node.kind = kind_of(request.mode);
     node.ttl_ms = ttl_ms;
-    node.permissions = permissions_in(request.acl);
+    node.permissions = permissions_in(request.acl.value());
     node.stat.czxid = node.stat.mzxid = node.stat.pzxid = place.zxid;
     node.stat.ctime = node.stat.mtime = place.time_ms;
     if (node.kind == Kind::kEphemeral) {
@@ -250,7 +250,7 @@ Model::Done Model::set_acl(const wire::SetAclRequest& request) {
     if (!may(*before, wire::kAdmin)) return {.error = ErrorCode::kNoAuth, .body = {}};
     if (!version_fits(request.version, before->stat.aversion)) return {.error = ErrorCode::kBadVersion, .body = {}};
     auto& node = change(path);
-    node.permissions = permissions_in(request.acl);
+    node.permissions = permissions_in(request.acl.value());
     node.stat.aversion = version_after(node.stat.aversion);
     return {
         .error = ErrorCode::kOk, .answered_as = OpCode::kSetAcl, .body = wire::encoded(wire::StatReply{stat_of(node)})};
@@ -346,7 +346,7 @@ void Model::roll_back() {
 }
 
 void Model::cause(EventType type, const std::string& path, const Node& whose) {
-    events_.push_back({type, path, may(whose, wire::kRead)});
+    events_.push_back({type, path, may(whose, wire::kRead), whose.permissions});
 }
 
 // --- reads -----------------------------------------------------------------------------------------------------------

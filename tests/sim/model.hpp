@@ -2,7 +2,8 @@
 // the right reply and events for each. Written from the protocol, not from the code under test, and slow where that is
 // simpler.
 //
-// Bounds    one ACL entry per node, world:anyone with some permissions; no quotas; all paths are valid.
+// Bounds    An ACL has world:anyone with some permissions, and perhaps lets kFriendAddress read. No quotas; all paths
+//           are valid.
 #pragma once
 
 #include "base/ids.hpp"
@@ -22,10 +23,16 @@
 
 namespace zabd::sim {
 
+/// Only lookups come from there.
+inline constexpr std::string_view kFriendAddress = "10.0.0.7";
+inline constexpr std::int32_t kFriendReads = 1 << 8;  // among a node's permissions
+[[nodiscard]] std::int32_t permissions_in(const wire::AclList& acl);
+
 struct ModelEvent {
     wire::EventType type = wire::EventType::kNodeCreated;
     std::string path;
     bool readable = true;  // clients may read the node, so they get the event
+    std::int32_t permissions = wire::kAllPermissions;
 };
 
 /// The result of a request.

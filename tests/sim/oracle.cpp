@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "tests/sim/client_protocol.hpp"
+#include "wire/feed.hpp"
 
 #include <fmt/format.h>
 
@@ -188,6 +189,7 @@ void Oracle::frame_out(ConnectionId id, std::string_view frame) {
         if (zxid_ != header.zxid && !event && header.xid != wire::kXidPing)
             violated("I-MONO", fmt::format("a frame of zxid {:#x} behind {:#x}", header.zxid.value, zxid_.value));
     }
+    if (header.xid == wire::kXidFeed) return;  // its follower judges it
     for (const auto& [zxid, missed] : std::exchange(connection.missed, {})) event_out(id, connection, zxid, missed);
     if (event) return event_out(id, connection, header.zxid, in.rest());
     reply_out(id, connection, header, in.rest());

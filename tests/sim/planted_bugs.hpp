@@ -86,6 +86,9 @@ enum class Bug : std::uint8_t {
     kTimelinesForgotten,  // at each start, in notifications and in LEADERINFO
     kArchiveIgnored,
     kCopyUnrecognised,
+    kFeedFromNow,      // a lookup's feed begins at the applied zxid
+    kFeedIgnoresAcls,  // every lookup is the super user's
+    kFeedLacksLog,     // no read of the disk gives a feed records
 };
 
 struct BugName {
@@ -163,6 +166,9 @@ inline constexpr std::array kBugs{
     BugName{Bug::kTimelinesForgotten, "timelines-forgotten"},
     BugName{Bug::kArchiveIgnored, "archive-ignored"},
     BugName{Bug::kCopyUnrecognised, "copy-unrecognised"},
+    BugName{Bug::kFeedFromNow, "feed-from-now"},
+    BugName{Bug::kFeedIgnoresAcls, "feed-ignores-acls"},
+    BugName{Bug::kFeedLacksLog, "feed-lacks-log"},
 };
 
 /// The bug planted in this run, if any.

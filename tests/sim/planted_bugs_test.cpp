@@ -30,6 +30,7 @@ struct Case {
     bool careless = false;
     bool only_hung_disks = false;
     bool racing_reads = false;
+    bool feeds = false;
 };
 
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
@@ -47,6 +48,7 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) 
             options.crowded = c.crowded;
             options.only_hung_disks = c.only_hung_disks;
             options.racing_reads = c.racing_reads;
+            options.feeds = c.feeds;
             if (c.careless) {
                 careless::World(seed, {bug}, false).run();
             } else {
@@ -185,6 +187,11 @@ TEST_CASE("a barrier that passes on the answer to an earlier one is found", "[pl
                   .hazard = "Z-35",
                   .voters = 3,
                   .racing_reads = true});
+}
+
+TEST_CASE("a feed that skips changes, ignores ACLs or gives up early is found", "[planted]") {
+    const auto bug = GENERATE(Bug::kFeedFromNow, Bug::kFeedIgnoresAcls, Bug::kFeedLacksLog);
+    expect_found({.bug = bug, .seeds_max = 20, .by = {"I-FEED"}, .voters = 3, .feeds = true});
 }
 
 TEST_CASE("without timelines or the archive, mishandled data break each promise", "[planted]") {

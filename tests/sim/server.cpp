@@ -257,6 +257,7 @@ void Server::learn_generation(Zxid stands_at) {
 void Server::learn_disk_facts() {
     disk_facts_.hard_state = store_.hard_state();
     disk_facts_.log_durable = store_.log().progress().zxid_durable;
+    log_begin_max_ = std::max(log_begin_max_, store_.log().progress().zxid_begin);
     disk_facts_.cut_pending = store_.log().progress().truncations < cuts_asked_;
 }
 
@@ -283,6 +284,7 @@ void Server::end_process(bool power) {
     peers_.clear();
     barriers_.clear();
     lookups_.clear();
+    subtree_lookups_.clear();
     inputs_.clear();
     mesh_.server_down(id(), power);
     oracle_.process_ended();

@@ -15,6 +15,7 @@
 #include "server/policy/leader_throttle.hpp"
 #include "server/policy/storage_sequencer.hpp"
 #include "storage/log/commit_delay.hpp"
+#include "tests/sim/checkers/feeds.hpp"
 #include "tests/sim/checkers/transitions.hpp"
 #include "tests/sim/mesh.hpp"
 #include "tests/sim/oracle.hpp"
@@ -63,7 +64,8 @@ struct ServerOptions {
     Duration usual_fsync{0};     // see storage::CommitDelay
     bool certificates = false;   // each client presents one
     bool local_clients = false;  // they connect as HTTP callers do
-    Duration archive_time_max{0};  // for which a start reads the archive. 0: there is none
+    Duration archive_time_max{0};                // for which a start reads the archive. 0: there is none
+    std::optional<server::ReachLimits> reach{};  // nullopt: no log is kept for feeds
 };
 
 /// The defaults: there is none.
@@ -145,6 +147,12 @@ public:
 
     /// Watches and reads the node, as an HTTP request does that waits for it.
     void look_up(std::string_view path);
+    /// Gets nullopt for an error, and nothing if the process ends.
+    using OnBatch = std::function<void(const std::optional<FeedBatch>&)>;
+    /// A query that waits for a change does so for `wait`.
+    void look_up(const core::SubtreeQuery& query, Caller caller, Duration wait, OnBatch done);
+    /// The latest zxid after which one of its logs has begun.
+    [[nodiscard]] Zxid log_begin_max() const { return log_begin_max_; }
     /// Once the barrier has passed, this server must have applied `acknowledged`.
     void add_read_barrier(Zxid acknowledged);
     [[nodiscard]] std::size_t barriers_passed() const { return barriers_passed_; }
@@ -179,6 +187,10 @@ private:
         std::optional<Images> view;
         bool held = false;
         std::string unread;  // received while held
+    };
+    struct SubtreeLookup {
+        OnBatch done;
+        bool lagged = false;
     };
     struct Batch {
         std::size_t frames;
@@ -234,6 +246,7 @@ private:
     void observe(const core::ReadBarrierEnded& output);
     void observe(const core::LookupAnswered& output);
     void observe(const auto&) {}
+    void observe_subtree(ConnectionId lookup, const core::SubtreeAnswer& answer);
 
     void execute(core::SendToClient& output);
     void execute(core::CloseClient& output);
@@ -263,7 +276,6 @@ private:
     void execute(const core::CheckLine& output);
     void execute(const core::CheckSaslToken& output);
     void execute(const core::LookupAnswered&) {}
-    void execute(const core::SharedWatchFired&) {}
     void execute(const core::ReadBarrierEnded&) {}
 
     void flush_link(LinkId link, Peer& peer);
@@ -342,6 +354,7 @@ private:
     Duration slow_sync_min_{0};
     Duration slow_sync_max_{0};
     Time troubled_until_{0};
+    Zxid log_begin_max_;
 
     bool set_back_ = false;          // its disk is an older one than it had
     std::uint64_t generation_ = 0;   // of the storage, as last read
@@ -356,12 +369,14 @@ private:
     std::vector<LogRecord> unflushed_;
     storage::CommitDelay commit_delay_;
     bool commit_timer_runs_ = false;
+    Zxid zxid_observed_;        // applied before the step that is being observed
     Zxid zxid_flushed_;         // applied at the last flush()
     int pressure_percent_ = 0;  // as the core was last told
     MemoryShortage shortage_;
     bool scrubs_fail_ = false;
     std::map<ConnectionId, std::string> lookups_;  // their paths
-    bool goes_on_ = false;                         // a RunDeferredWork is on its way
+    std::map<ConnectionId, SubtreeLookup> subtree_lookups_;
+    bool goes_on_ = false;  // a RunDeferredWork is on its way
     bool buffers_full_ = false;
     std::uint64_t time_slices_ = 0;
     std::map<ConnectionId, Connection> connections_;

@@ -71,6 +71,7 @@ void Server::observe_step() {
     if (last_reply) observe_frames(*last_reply, reply_bytes_seen_);  // the step may have extended it
     const auto fresh = std::span(items).subspan(seen);
     for (const auto& output : fresh) std::visit([this](const auto& one) { observe(one); }, output);
+    zxid_observed_ = core().inspect().zxid_applied();
     transitions_.check(id(), core().inspect().zab(), fresh);
 }
 

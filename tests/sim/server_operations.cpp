@@ -36,13 +36,43 @@ void Server::look_up(std::string_view path) {
     input([this, path = std::string(path)] {
         const ConnectionId connection{++connection_last_};
         lookups_.emplace(connection, path);
-        step(core::SetSharedWatch{path, core::WatchScope::kNodeAndChildren});
         step(core::Lookup{{connection, "127.0.0.1"}, core::NodeQuery{path}});
+    });
+}
+
+void Server::look_up(const core::SubtreeQuery& query, Caller caller, Duration wait, OnBatch done) {
+    input([this, query, caller, wait, done = std::move(done)] {
+        static const std::vector<wire::Id> kSuper{{"super", ""}};
+        const ConnectionId connection{++connection_last_};
+        const auto applied = core().inspect().zxid_applied();
+        subtree_lookups_.emplace(connection, SubtreeLookup{done, applied < query.request.after.zxid});
+        const bool is_super = caller == Caller::kSuper || stage_.planted.is(Bug::kFeedIgnoresAcls);
+        auto given = query;
+        if (auto& after = given.request.after.zxid; stage_.planted.is(Bug::kFeedFromNow))
+            after = std::max(after, applied);
+        step(core::Lookup{{.connection = connection,
+                           .address = caller == Caller::kFriend ? kFriendAddress : "127.0.0.1",
+                           .identities = std::span(kSuper).first(is_super ? 1 : 0)},
+                          given});
+        if (query.waits) after(wait, [this, connection] { command(core::EndLookupWait{connection}); });
+    });
+}
+
+/// The answer arrives after the batch, at whose end the history has all that it tells of.
+void Server::observe_subtree(ConnectionId lookup, const core::SubtreeAnswer& answer) {
+    const auto [done, lagged] = subtree_lookups_.extract(lookup).mapped();
+    const auto applied = core().inspect().zxid_applied();
+    FeedBatch batch{answer.head, answer.entries, id(), std::min(zxid_observed_, applied), applied, {}, lagged};
+    after(milliseconds(1), [this, done, batch, ok = answer.error == wire::ErrorCode::kOk]() mutable {
+        batch.log_begin = log_begin_max_;
+        done(ok ? std::optional(batch) : std::nullopt);
     });
 }
 
 /// If the step has applied transactions, it is unknown which of them came before the lookup.
 void Server::observe(const core::LookupAnswered& output) {
+    if (const auto* subtree = std::get_if<core::SubtreeAnswer>(&*output.answer))
+        return observe_subtree(output.connection, *subtree);
     const auto path = lookups_.at(output.connection);
     lookups_.erase(output.connection);
     const auto& answer = std::get<core::NodeAnswer>(*output.answer);

@@ -1,5 +1,6 @@
 // The storage's threads of a simulated server: what they do takes its time, and may be cut short.
 #include "base/assert.hpp"
+#include "core/feeds/committed_log.hpp"
 #include "tests/sim/server.hpp"
 
 #include <utility>
@@ -35,7 +36,9 @@ void Server::write(core::TruncateLog& output) {
 }
 
 void Server::execute(core::ReadLog& output) {
-    if (!sequencer_.log_open())
+    const bool for_feed = output.tag == core::CommittedLog::kReadTag;
+    if (for_feed) stage_.fed.add(Fed::kDiskRead);
+    if (!sequencer_.log_open() || (for_feed && stage_.planted.is(Bug::kFeedLacksLog)))
         return after(Duration(0), [this, tag = output.tag] { input([this, tag] { step(core::LogRead{tag, {}}); }); });
     const auto wait = stage_.random.mostly_short(kReadMin, kReadMax);
     after(wait, [this, asked = output] {
@@ -226,7 +229,11 @@ void Server::hear_of_checkpoint() {
     sequencer_.report_progress();
 }
 
+/// The disk has plenty of space until it is full.
 void Server::discard_log() {
+    if (const auto& limits = options_.reach)
+        if (const auto reach = sequencer_.advance_reach(*limits, now().monotonic, 0, storage::kUnlimitedSpace))
+            store_.log().set_reach(*reach);
     if (const auto zxid = sequencer_.advance_discard({.learners = core().inspect().log_needed()}))
         store_.log().release_through(*zxid);
 }

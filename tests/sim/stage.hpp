@@ -4,6 +4,7 @@
 #include "core/inputs.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/faults.hpp"
+#include "tests/sim/feed_counts.hpp"
 #include "tests/sim/planted_bugs.hpp"
 #include "tests/sim/random.hpp"
 #include "tests/sim/trace.hpp"
@@ -37,6 +38,7 @@ struct Stage {
     EventQueue queue;
     Trace trace;
     FaultCounts faults;
+    FeedCounts fed;
     Planted planted;
     std::bitset<std::variant_size_v<core::Input>> inputs_sent;  // by their index
 };

@@ -9,7 +9,11 @@ TEST_CASE("the simulator sends every kind of input", "[steps]") {
     for (const auto& by_driver : {core::Input(core::TimeIs{}), core::Input(core::TimeSpent{})})
         sent.set(by_driver.index());
     for (std::uint64_t seed = 1; seed <= 200 && !sent.all(); ++seed) {
-        World world({.seed = seed, .voters = 3, .reconfigures = seed % 4 == 0, .crowded = seed % 4 == 1});
+        World world({.seed = seed,
+                     .voters = 3,
+                     .reconfigures = seed % 4 == 0,
+                     .crowded = seed % 4 == 1,
+                     .feeds = seed % 4 == 2});
         world.run();
         sent |= world.stage().inputs_sent;
     }

@@ -44,7 +44,9 @@ storage::Generations Store::generations(std::uint64_t identity) {
     return {files_,
             options_.layout,
             identity,
-            {.log = {.segment_bytes = options_.segment_bytes, .retain_bytes = options_.retain_bytes},
+            {.log = {.segment_bytes = options_.segment_bytes,
+                     .retain_bytes = options_.retain_bytes,
+                     .checked_bytes = damaged_ ? UINT64_MAX : options_.checked_bytes},
              .report = [this](const std::string& line) { stage_.trace.event("storage: {}", Message{line}); },
              .open_checkpoint = std::bind_front(&Store::open_twin, this)}};
 }

@@ -33,6 +33,7 @@ namespace zabd::sim {
 struct StoreOptions {
     std::uint64_t segment_bytes = 32 << 10;
     std::uint64_t retain_bytes = 0;
+    std::uint64_t checked_bytes = UINT64_MAX;  // until the disk is damaged, because nothing scrubs it
     storage::CheckpointTriggers checkpoint;
     ClusterSecret secret{};  // of a new disk
     bool member = false;     // of an ensemble

@@ -212,6 +212,11 @@ std::int32_t Workload::version_of(const std::string& path) {
 
 wire::AclList Workload::acl() {
     if (mix_.open_acls) return {{wire::kAllPermissions, {"world", "anyone"}}};
+    if (mix_.secrets != 0 && random_.per_mille(mix_.secrets)) {
+        wire::AclList secret{{wire::kAllPermissions & ~wire::kRead, {"world", "anyone"}}};
+        if (random_.coin()) secret.push_back({wire::kRead, {"ip", std::string(kFriendAddress)}});
+        return secret;
+    }
     const auto permissions = random_.below(40) == 0 ? random_.pick(kPermissions) : wire::kAllPermissions;
     return {{permissions, {"world", "anyone"}}};
 }

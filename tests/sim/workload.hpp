@@ -30,6 +30,7 @@ struct Mix {
     std::uint64_t watches = 300;  // reads in a thousand that set a watch
     std::uint64_t locks = 0;      // requests in a thousand that are about the lock (locker.hpp)
     std::uint64_t queues = 0;     // the same for the queue (contender.hpp)
+    std::uint64_t secrets = 0;    // ACLs in a thousand that let nobody read, or only kFriendAddress
     std::uint64_t data_bytes_max = 200;
     bool open_acls = false;  // all permit everything
     bool bulk = false;       // now and then many ephemerals at once, and a watch of all that happens

@@ -90,6 +90,20 @@ void crowd(Random& random, ServerOptions& options) {
     options.backlog_bytes_max = 8000;
 }
 
+void shrink_for_feeds(Random& random, ServerOptions& options) {
+    auto& core = options.core;
+    core.snapshot_page_bytes = static_cast<std::size_t>(drawn(random, {1, 500, 256 << 10}));
+    core.feed_window_bytes = static_cast<std::size_t>(drawn(random, {1, 2000, 4 << 20}));
+    core.zab.catch_up_bytes = static_cast<std::size_t>(drawn(random, {200, 3000, 1 << 20}));
+    core.zab.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 500, 20'000}));
+    if (random.coin()) {
+        options.slow_readers = true;
+        core.send_buffer_bytes = static_cast<std::size_t>(drawn(random, {64, 2000}));
+    }
+    if (random.coin()) options.reach = {.age = Millis(5000), .transactions = 100, .bytes = 1 << 20};
+    options.store.checked_bytes = 0;
+}
+
 /// Unequal round trips let a commit overtake a confirmation, and the reverse. They are short enough for all timeouts.
 void spread_out(Mesh& mesh, const std::vector<std::unique_ptr<Server>>& servers, Random& random) {
     for (const auto& one : servers)
@@ -135,7 +149,14 @@ World::World(const WorldOptions& options)
     if (options.racing_reads) course_ = seconds(2);
     std::vector<Server*> addresses;
     for (auto& server : servers_) addresses.push_back(server.get());
-    const auto clients = (options.queues ? 4 : 1) + random.below(options.reconfigures ? 3 : 8);
+    if (options.feeds) {
+        auto checker = std::make_unique<FeedsChecker>(history_, stage_.fed);
+        feeds_checker_ = checker.get();
+        checkers_.push_back(std::move(checker));
+        for (const auto caller : {Caller::kAnybody, Caller::kFriend, Caller::kSuper})
+            carriers_.emplace_back(stage_, add_follower(caller, true), addresses);
+    }
+    const auto clients = (options.queues ? 4 : options.feeds ? 2 : 1) + random.below(options.reconfigures ? 3 : 8);
     for (ClientId id = 0; id < clients; ++id) {
         auto client_options = drawn_client(random, course_);
         client_options.mix.open_acls = options.reconfigures;
@@ -144,6 +165,11 @@ World::World(const WorldOptions& options)
         client_options.mix.keeper = options.seed % 3 == 2;
         if (options.aged) client_options.xid_last = INT32_MAX - static_cast<Xid>(random.below(100));
         client_options.pinned = ensemble() && random.per_mille(100) && !options.reconfigures;
+        if (options.feeds) {
+            client_options.mix.secrets = static_cast<std::uint64_t>(drawn(random, {0, 50, 300}));
+            client_options.mix.multis = static_cast<std::uint64_t>(drawn(random, {4, 30}));
+            if (id % 2 == 0) client_options.follower = &add_follower(Caller::kAnybody, false);
+        }
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }
     nemesis_ = std::make_unique<Nemesis>(*this, course_);
@@ -167,6 +193,7 @@ void World::make_servers(std::size_t voters) {
     options.store.member = voters + observers > 1;
     if (stage_.starts.per_mille(300)) options.archive_time_max = milliseconds(200);
     if (!options.store.member) options.core.zab.window_bytes_max = core::Options{}.zab.window_bytes_max;
+    if (options_.feeds) shrink_for_feeds(random, options);
     // An epoch has to last for as long as it takes to send a snapshot.
     if (options.store.member) options.core.zab.counter_max = std::max<Counter>(options.core.zab.counter_max, 400);
     for (const auto id : voting)
@@ -200,8 +227,27 @@ void World::make_servers(std::size_t voters) {
         }
 }
 
+/// Some name only the zxid of the former world's position.
+Follower& World::add_follower(Caller caller, bool uses_lookups) {
+    auto former = options_.former_position;
+    if (former && stage_.random.coin()) former->history = HistoryId::kNone;
+    const auto pause_max = course_ / drawn(stage_.random, {10, 100});
+    return followers_.emplace_back(stage_, history_, *feeds_checker_,
+                                   Follower::Options{followers_.size(), caller, uses_lookups, pause_max, former});
+}
+
+std::optional<wire::Position> World::followed_position() const {
+    std::optional<wire::Position> latest;
+    for (const auto& follower : followers_)
+        if (const auto position = follower.position();
+            position && position->zxid > latest.value_or(wire::Position{}).zxid)
+            latest = position;
+    return latest;
+}
+
 void World::run_course() {
     for (auto& client : clients_) client->start();
+    for (auto& carrier : carriers_) carrier.start();
     look_now_and_then();
     call_over_http();
     if (options_.changes) return Administrator(*this, *options_.changes).run();
@@ -225,6 +271,7 @@ void World::run() {
     if (!corrupt_) heal();
     if (!corrupt_) demand_convergence();
     if (!corrupt_) demand_progress();
+    if (!corrupt_) demand_followed();
     if (!corrupt_) demand_quiet();
     if (!corrupt_) end_sessions();
     if (!corrupt_) cut_power_at_last();
@@ -439,6 +486,19 @@ void World::demand_equal_states() {
         if (server->oracle().zxid() != zxid)
             violated("I-DUR", fmt::format("server {} stands at {:#x} though all is healed, and {:#x} was committed",
                                           number(server->id()), server->oracle().zxid().value, zxid.value));
+}
+
+/// A long pause may have begun just before.
+void World::demand_followed() {
+    if (followers_.empty()) return;
+    for (auto& client : clients_) client->rest();
+    for (auto& follower : followers_) follower.settle();
+    for (auto& follower : followers_) {
+        const auto end = virtual_time() + 3 * course_ + kQuietMax;
+        for (; !follower.has_last_state(); run_for(milliseconds(500)))
+            if (virtual_time() > end) follower.subject().misled("it lacks the last state though all is healed");
+    }
+    for (auto& follower : followers_) follower.retire();
 }
 
 void World::end_sessions() {

@@ -8,7 +8,8 @@
 //
 // Order     1. Faults for some time. 2. All faults end: an ensemble must agree on a leader, and every client must
 //           complete a write within a limited time. 3. The clients stop: no watch may have an event outstanding, and
-//           all servers must have the same state. 4. All sessions end. 5. The power is cut once more, everywhere.
+//           all servers and followers must have the same state. 4. All sessions end. 5. The power is cut once more,
+//           everywhere.
 // Errors    run() throws Violation. A failed assertion in production code stops the process.
 //
 // checkers/ has most invariants. These are checked by the world, its history and its servers:
@@ -30,6 +31,7 @@
 #include "tests/sim/stage.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -51,9 +53,11 @@ struct WorldOptions {
     bool queues = false;           // the clients mostly contend in one queue (contender.hpp)
     bool local_clients = false;    // see ServerOptions
     bool racing_reads = false;     // members are distant, reads linearizable, and clients so busy that barriers overlap
+    bool feeds = false;            // followers read and follow subtrees (follower.hpp), in small pages and windows
     /// An Administrator takes the place of the nemesis, and makes this kind of change. Empty: all kinds.
     std::optional<std::string> changes{};
-    const Origin* origin = nullptr;  // of a world that does not begin empty
+    const Origin* origin = nullptr;                   // of a world that does not begin empty
+    std::optional<wire::Position> former_position{};  // of the world that it was restored from
 };
 
 class World final : private Network {
@@ -68,6 +72,9 @@ public:
     [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
     [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
+    [[nodiscard]] const FeedCounts& fed() const { return stage_.fed; }
+    /// The latest that a follower has.
+    [[nodiscard]] std::optional<wire::Position> followed_position() const;
     [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
     // --- for the nemesis and the administrator ---
@@ -108,11 +115,13 @@ private:
     void call_over_http();
     void heal();
     void make_servers(std::size_t voters);
+    Follower& add_follower(Caller caller, bool uses_lookups);
     void demand_convergence();
     [[nodiscard]] bool all_quiet();
     void demand_progress();
     void demand_quiet();
     void demand_equal_states();
+    void demand_followed();
     void end_sessions();
     void cut_power_at_last();
 
@@ -122,6 +131,9 @@ private:
     History history_;
     Mesh mesh_;
     std::vector<std::unique_ptr<Server>> servers_;
+    const FeedsChecker* feeds_checker_ = nullptr;
+    std::deque<Follower> followers_;
+    std::deque<LookupCarrier> carriers_;
     std::vector<std::unique_ptr<Client>> clients_;
     Liveness liveness_{stage_, servers_, mesh_};
     std::unique_ptr<Nemesis> nemesis_;

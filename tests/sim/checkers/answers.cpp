@@ -1,5 +1,6 @@
 #include "tests/sim/checkers/answers.hpp"
 
+#include "tests/sim/checkers/feeds.hpp"
 #include "tests/sim/checkers/places.hpp"
 
 #include <fmt/format.h>
@@ -29,7 +30,7 @@ void AnswersChecker::on_reply(const Reply& reply, const Model& model) {
     const auto op = reply.asked.op;
     if (expects_txn(op)) return check_write(reply);
     if (op == OpCode::kPing || op == OpCode::kSetWatches2) return check_same(reply, ErrorCode::kOk, {});
-    if (PlacesChecker::is_place(reply)) return;
+    if (PlacesChecker::is_place(reply) || is_about_subtree(op, reply.asked.body)) return;
     const auto outcome = model.read(op, reply.asked.body, reply.session);
     check_same(reply, outcome.error, outcome.body);
 }

@@ -28,7 +28,7 @@ std::int32_t permissions_of(const NodeRecord& record, const Images& state) {
     const auto list = state.acls.find(record.acl);
     if (list == state.acls.end()) return -1;
     const auto acl = wire::decoded<wire::AclList>(list->second);
-    return acl && acl->size() == 1 ? acl->front().permissions : -1;
+    return acl ? permissions_in(*acl) : -1;
 }
 
 /// What a server knows of its ensemble it writes there itself: it is no part of the history.

@@ -1,6 +1,7 @@
 #include "tests/sim/checkers/watches.hpp"
 
 #include "base/assert.hpp"
+#include "tests/sim/checkers/feeds.hpp"
 #include "tests/sim/model.hpp"
 #include "wire/place_request.hpp"
 
@@ -201,6 +202,7 @@ void ClientWatchesChecker::on_committed(const Committed& committed, const Model&
 
 void ClientWatchesChecker::on_client_reply(ClientId client, const Sent& sent, const wire::ReplyHeader& header,
                                            std::string_view body) {
+    if (is_about_subtree(sent.op, sent.body)) return;
     auto& standing = clients_[client];
     if (!unreadable_.contains(sent.path)) check_shown(client, standing, sent, header, body);
     stand(standing, sent, header);
