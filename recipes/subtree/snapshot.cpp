@@ -69,6 +69,8 @@ public:
         replies_.pop_front();
         co_return reply;
     }
+    /// Whether the session has expired since the first request. Those that were waiting then fail with kNotSent.
+    [[nodiscard]] bool outlived_session() const { return client_.counters().sessions_lost != sessions_lost_; }
 
 private:
     void add(Reply reply) {
@@ -86,6 +88,7 @@ private:
     std::size_t page_bytes_ = kUsualPageBytes;  // of the last one
     asio::any_io_executor executor_;
     std::int64_t id_ = new_request_id();
+    std::uint64_t sessions_lost_ = client_.counters().sessions_lost;
     asio::steady_timer arrived_{executor_};  // each reply cancels it
     std::deque<Reply> replies_;
     std::size_t asked_ = 0;
@@ -121,18 +124,19 @@ asio::awaitable<void> Snapshot::read_page() {
     wire::BatchHead head;
     in.get_int();
     wire::decode(in, head);
-    if (!error && in.failed()) fail(Errc::kMarshallingError, root_);
-    if (error && error != Errc::kConnectionLoss && error != Errc::kSessionExpired) fail(error, root_);
-    if (!error && head.status == BatchStatus::kNoAuth) fail(Errc::kNoAuth, root_);
+    if (!error && in.failed()) error = Errc::kMarshallingError;
+    if (!error && head.status == BatchStatus::kNoAuth) error = Errc::kNoAuth;
     if (!error && (head.status == BatchStatus::kMore || head.status == BatchStatus::kComplete)) {
         entries_ = in.rest();
         complete_ = head.status == BatchStatus::kComplete;
         position_ = head.position;
         co_return;
     }
-    if (++losses_ > kLossesMax) fail(error ? error : error_code(make_error_code(Errc::kSnapshotLost)), root_);
-    pages_.reset();
+    const bool expired = error == Errc::kSessionExpired || (error == Errc::kNotSent && pages_->outlived_session());
+    pages_.reset();  // also before a throw, or another call of next() would skip this page
     read_ = {};
+    if (error && error != Errc::kConnectionLoss && !expired) fail(error, root_);
+    if (++losses_ > kLossesMax) fail(error ? error : error_code(make_error_code(Errc::kSnapshotLost)), root_);
     co_await pause_for(kPausePerLoss * (losses_ - 1) * losses_);
 }
 
