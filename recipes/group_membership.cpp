@@ -2,8 +2,7 @@
 
 #include "recipes/paths.hpp"
 #include "recipes/read_together.hpp"
-#include "recipes/recheck.hpp"
-#include "recipes/within.hpp"
+#include "recipes/waiting.hpp"
 
 #include <utility>
 #include <vector>
@@ -59,18 +58,18 @@ asio::awaitable<Group::Members> Group::next() {
 }
 
 asio::awaitable<std::vector<Group::Change>> Group::await_changes() {
-    const auto note_next = [this]() -> asio::awaitable<void> { note(co_await cache_->next()); };
-    co_await client_.sync(path_);
-    for (;;) {
-        if (!cache_ || cache_->failure() || has_passed(recheck_at_)) {
-            cache_.emplace(client_, path_, kCacheOfMembers);
-            recheck_at_ = next_recheck(client_);
-            touched_.reset();
+    if (!cache_ || cache_->failure()) {
+        co_await client_.sync(path_);
+        cache_.emplace(client_, path_, kCacheOfMembers);
+        touched_.reset();
+    }
+    for (const bool first = !reported_;;) {
+        if (touched_ && touched_->empty()) {
+            const auto event = co_await cache_->next();
+            note(event);
         }
         co_await cache_->settled();
-        const bool first = !reported_;
         if (auto changes = take_changes(); first || !changes.empty()) co_return changes;
-        co_await within(time_left(recheck_at_), note_next());
     }
 }
 

@@ -9,8 +9,10 @@
 //
 // Format    An ephemeral node below `path` for each member. Its name is the member's id, its data are the member's (for
 //           example an address). As for Curator's GroupMember. A Group writes nothing, and `path` need not exist.
-// Bounds    next() reads only the members that have changed (tree_cache.hpp). It reads all after a reconnect, and every
-//           three session timeouts, because an ACL may have hidden an event. One list may mix data of different moments.
+// Bounds    The list is that of a TreeCache (tree_cache.hpp), so a change costs no request. next() copies the list;
+//           next_changes() costs the same in a group of any size.
+// Rules     The first list has every write that was answered before the call. Each later one has at least those of this
+//           client. With ZooKeeper or zabd 0.6, one list may mix data of different moments.
 // Errors    Functions continue after a lost connection or an expired session.
 // Use       Both objects may outlive the client; their functions then fail with kClosed. Only one call of a Group at a
 //           time.
@@ -28,7 +30,6 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -84,8 +85,7 @@ private:
     client::Handle client_;
     std::string path_;
     Follow follow_;
-    std::optional<TreeCache> cache_;  // from the first next() on
-    std::chrono::steady_clock::time_point recheck_at_;
+    std::optional<TreeCache> cache_;                               // from the first next() on
     std::optional<std::map<std::string, client::Stat>> reported_;  // by next_changes()
     std::optional<std::set<std::string>> touched_;                 // the ids that may differ from those; nullopt: all
     std::optional<Members> members_;                               // of next()

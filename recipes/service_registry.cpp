@@ -11,6 +11,16 @@ namespace zabd::recipes {
 
 namespace asio = boost::asio;
 
+namespace {
+
+std::optional<ServiceInstance> enabled_instance(const std::optional<std::string>& data) {
+    auto instance = data ? parse_service_instance(*data) : std::nullopt;
+    if (instance && !instance->enabled) instance.reset();
+    return instance;
+}
+
+}  // namespace
+
 ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow,
                            const client::AclList& /*ignored*/)
     : group_(client, child_of(base, service)), follow_(follow) {}
@@ -21,9 +31,9 @@ asio::awaitable<ServiceInstances> ServiceWatch::next() {
         bool due = !enabled_ || follow_ == Follow::kData;
         if (!enabled_) enabled_.emplace();
         for (const auto& [id, data, joins] : changes) {
-            auto instance = data ? parse_service_instance(*data) : std::nullopt;
+            auto instance = enabled_instance(data);
             const bool was_enabled = enabled_->erase(id) != 0;
-            const bool is_enabled = instance && instance->enabled;
+            const bool is_enabled = instance.has_value();
             if (is_enabled) enabled_->emplace(id, *std::move(instance));
             due = due || joins || !data || is_enabled != was_enabled;
         }
@@ -32,6 +42,22 @@ asio::awaitable<ServiceInstances> ServiceWatch::next() {
         instances.reserve(enabled_->size());
         for (const auto& [id, instance] : *enabled_) instances.push_back(instance);
         co_return instances;
+    }
+}
+
+asio::awaitable<std::vector<ServiceWatch::Change>> ServiceWatch::next_changes() {
+    for (;;) {
+        auto of_members = co_await group_.next_changes();
+        const bool first = !listed_;
+        if (first) listed_.emplace();
+        std::vector<Change> changes;
+        for (auto& member : of_members) {
+            auto instance = enabled_instance(member.data);
+            if (instance) listed_->insert(member.id);
+            if (instance || listed_->erase(member.id) != 0)
+                changes.push_back({std::move(member.id), std::move(instance)});
+        }
+        if (first || !changes.empty()) co_return changes;
     }
 }
 

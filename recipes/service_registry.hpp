@@ -26,6 +26,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,10 +46,19 @@ public:
     /// enabled or disabled, or with Follow::kData have changed their data.
     boost::asio::awaitable<ServiceInstances> next();
 
+    struct Change {
+        std::string id;                           // the name of its node
+        std::optional<ServiceInstance> instance;  // nullopt: it has left, or is disabled
+    };
+    /// In place of next(), for a caller that keeps its own list: it costs the same in a service of any size. The first
+    /// call returns all instances at once. Later calls wait for any change of them. Ordered by id.
+    boost::asio::awaitable<std::vector<Change>> next_changes();
+
 private:
     Group group_;
     Follow follow_;
     std::optional<std::map<std::string, ServiceInstance>> enabled_;  // by the name of the node; from the first call on
+    std::optional<std::set<std::string>> listed_;                    // the same for next_changes()
 };
 
 class ServiceRegistry {

@@ -6,24 +6,25 @@
 //     if (const auto* node = cache.find("/app/limits")) use(node->data);
 //     for (;;) { const auto event = co_await cache.next(); ... }
 //
-// Format    Any tree below `path`, which need not exist. Like Curator's CuratorCache it uses one persistent recursive
-//           watch, so it needs ZooKeeper 3.6 or later.
-// Rules     The copy lags behind the server by a moment, and always catches up. An event of the watch only tells which
-//           node to read again. A node that was deleted and created again is recognised by its czxid. States in between
-//           may be skipped.
+// Format    Any tree below `path`, which need not exist.
+// Rules     The copy lags behind the server by a moment, and always catches up. It is a snapshot with its feed (feed.hpp),
+//           so it is always a state that the tree had, with exact Stats. A reconnect costs only the missed changes.
+//           It is loaded again if an ACL in it is set, or the feed cannot go on. States in between are then skipped.
 // Bounds    A tree above nodes_max or bytes_max stops the cache with std::errc::no_buffer_space. If the program does
 //           not take events, events_max of them are kept. After that all are dropped, and one kLagged event takes their
 //           place: look at the copy again.
 // Errors    After retryable errors the cache retries with exponential backoff. Any other error stops it, and ready()
-//           and next() throw that error. Nodes that this client has no permission to read are missing in the copy.
+//           and next() throw that error. Nodes that this client has no permission to read are missing in the copy,
+//           with all below them. Add identities before the cache is made.
 // Use       It works in the background on the client's executor, from its construction until close() or its
 //           destruction. If it outlives the client, it stops with kClosed.
 // Threads   the client's executor. Any thread may call fresh(), copy_of(), children(), failure() and throw_if_stopped().
 //
-// - While the connection is down, the watch misses events. fresh() is then false, and there is a kStale event. After
-//   the reconnection the whole tree is read again, and the changes go into the stream. Then fresh() is true again, and
-//   there is a kFresh event. Until then lookups use the old copy.
-// - Nodes are read in groups of 32, one group at a time.
+// - While the connection is down, the tree is loaded again, or the copy has been behind for two seconds, fresh() is false,
+//   and there is a kStale event. Lookups use the old copy. The missed changes follow in the stream, and then kFresh.
+// - ZooKeeper (3.6 or later) and zabd 0.6 have no feeds. There a recursive watch tells which nodes to read again, so the
+//   copy may mix moments and skip states, and each reconnect reads the whole tree. A new ACL causes no event there. It
+//   is noticed within three session timeouts, or 10 ms for each node if that is longer.
 #pragma once
 
 #include "client/client.hpp"
@@ -46,7 +47,7 @@ struct TreeCacheOptions {
     std::size_t nodes_max = 1'000'000;
     std::size_t bytes_max = 256u << 20;  // total size of paths and data
     std::size_t events_max = 16'384;
-    bool children_only = false;  // leaves out the nodes below the children
+    bool children_only = false;  // leaves out the nodes below the children, and their effect on the children's Stats
     bool strict = false;         // every error stops the cache, also a timeout or a node that it may not read
 };
 
@@ -73,11 +74,11 @@ public:
     void clear_events() { static_cast<void>(take_events()); }
     /// Returns those events, without waiting.
     [[nodiscard]] std::deque<TreeEvent> take_events();
-    /// Waits until the copy has every change that the client has heard of: after the client's sync(), every earlier
-    /// write. Unless changes keep coming, the copy then is one state of the tree.
+    /// Waits until the copy is fresh, and not older than any reply that the client has had. After the client's sync(),
+    /// it has every earlier write.
     boost::asio::awaitable<void> settled();
 
-    /// Whether the copy is up to date: the whole tree was read on the current connection, and that connection is up.
+    /// Whether the copy is up to date, but for changes that are on their way.
     [[nodiscard]] bool fresh() const;
     /// nullptr: no such node. The pointer is valid until the next co_await.
     [[nodiscard]] const client::NodeData* find(std::string_view path) const;

@@ -1,4 +1,4 @@
-// A copy of a tree of znodes, built from reads of single nodes.
+// A copy of a tree of znodes, built from reads of single nodes, or from a snapshot and the changes of its feed.
 //
 // Effects   none.
 // Order     Updates must come in the order in which the nodes were read, by one session. A node that was deleted and
@@ -8,6 +8,7 @@
 #pragma once
 
 #include "client/types.hpp"
+#include "recipes/feed.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,6 +37,15 @@ public:
     /// `names` are all children of a node that is in this copy. Removes all others.
     TreeChanges update_children(std::string_view path, const std::set<std::string>& names);
 
+    /// For the nodes of a snapshot, each only once.
+    void add(std::string path, client::NodeData node);
+    /// Whether a feed of `root` can have these changes next, if this copy has all that its client may read.
+    [[nodiscard]] bool fits(std::string_view root, const std::vector<Change>& changes) const;
+    /// For changes that fit. The Stats of the nodes and of their parents become the server's.
+    TreeChanges apply(std::vector<Change> changes);
+    /// The removals, children first; then the rest, parents first.
+    [[nodiscard]] TreeChanges changes_to(const TreeMirror& later) const;
+
     /// nullptr: no such node. The pointer is valid until the next update.
     [[nodiscard]] const client::NodeData* find(std::string_view path) const;
     /// The names of the children, sorted.
@@ -47,6 +57,7 @@ public:
 private:
     using Nodes = std::map<std::string, client::NodeData, std::less<>>;
 
+    void count_in_parent(const Change& change);
     void erase_below(std::string_view path, TreeChanges& changes);
     Nodes::iterator erase(Nodes::iterator node, TreeChanges& changes);
 

@@ -2,6 +2,8 @@
 #include "recipes/service_registry.hpp"
 #include "recipes/simple/watch.hpp"
 
+#include <algorithm>
+
 namespace zabd::simple {
 namespace {
 
@@ -28,14 +30,92 @@ recipes::ServiceInstance inner_instance(const ServiceInstance& outer) {
     return instance;
 }
 
+ServiceInstance outer_instance(recipes::ServiceInstance one) {
+    return {std::move(one.name),    std::move(one.id), std::move(one.address), one.port, one.ssl_port,
+            std::move(one.payload), one.enabled};
+}
+
 std::vector<ServiceInstance> outer_instances(recipes::ServiceInstances inner) {
     std::vector<ServiceInstance> instances;
     instances.reserve(inner.size());
-    for (auto& one : inner)
-        instances.push_back({std::move(one.name), std::move(one.id), std::move(one.address), one.port, one.ssl_port,
-                             std::move(one.payload), one.enabled});
+    for (auto& one : inner) instances.push_back(outer_instance(std::move(one)));
     return instances;
 }
+
+/// The source of a watch.
+struct ServiceChanges {
+    boost::asio::awaitable<std::vector<ServiceChange>> next() {
+        auto inner = co_await watch.next_changes();
+        std::vector<ServiceChange> changes;
+        for (auto& [id, instance] : inner) {
+            changes.push_back({std::move(id)});
+            if (instance) changes.back().instance = outer_instance(*std::move(instance));
+        }
+        co_return changes;
+    }
+
+    recipes::ServiceWatch watch;
+};
+
+/// The list of a watch, edited in place. However many changes come at once, an instance moves at most twice.
+class InstanceList {
+public:
+    /// `changes` are ordered by id.
+    const std::vector<ServiceInstance>& apply(const std::vector<ServiceChange>& changes) {
+        std::vector<std::size_t> gone;
+        std::vector<const ServiceChange*> added;
+        for (const auto& change : changes) {
+            const auto place = place_of(change.id, ids_.size());
+            if (place == ids_.size() || *ids_[place] != change.id) {
+                if (change.instance) added.push_back(&change);
+            } else if (change.instance) {
+                instances_[place] = *change.instance;
+            } else {
+                gone.push_back(place);
+            }
+        }
+        remove(gone);
+        insert(added);
+        return instances_;
+    }
+
+private:
+    /// Among the first `count`.
+    [[nodiscard]] std::size_t place_of(const std::string& id, std::size_t count) const {
+        const auto* first = ids_.data();
+        const auto* found = std::partition_point(first, first + count, [&](const auto& own) { return *own < id; });
+        return static_cast<std::size_t>(found - first);
+    }
+    void move(std::size_t from, std::size_t to) {
+        ids_[to] = std::move(ids_[from]);
+        instances_[to] = std::move(instances_[from]);
+    }
+    void resize(std::size_t size) {
+        ids_.resize(size);
+        instances_.resize(size);
+    }
+    void remove(const std::vector<std::size_t>& places) {
+        for (std::size_t count = 1; count <= places.size(); ++count) {
+            const auto end = count < places.size() ? places[count] : ids_.size();
+            for (auto from = places[count - 1] + 1; from < end; ++from) move(from, from - count);
+        }
+        resize(ids_.size() - places.size());
+    }
+    void insert(const std::vector<const ServiceChange*>& added) {
+        auto unmoved = ids_.size();
+        resize(unmoved + added.size());
+        for (auto count = added.size(); count > 0; --count) {
+            const auto& [id, instance] = *added[count - 1];
+            for (const auto place = place_of(id, unmoved); unmoved > place; --unmoved)
+                move(unmoved - 1, unmoved - 1 + count);
+            ids_[unmoved + count - 1] = std::make_unique<std::string>(id);
+            instances_[unmoved + count - 1] = *instance;
+        }
+    }
+
+    std::vector<std::unique_ptr<std::string>> ids_;  // the names of their nodes; a pointer is cheaper to move
+    std::vector<ServiceInstance> instances_;
+};
 
 }  // namespace
 
@@ -120,12 +200,16 @@ std::vector<ServiceInstance> ServiceRegistry::all_instances(const std::string& s
 Watch ServiceRegistry::watch(const std::string& service,
                              std::function<void(const std::vector<ServiceInstance>&)> callback) {
     require_callback(callback, service);
-    auto lists = impl_->call(&recipes::ServiceRegistry::watch, node_name(service), recipes::Follow::kData);
-    auto call = [callback = std::move(callback)](recipes::ServiceInstances list) {
-        callback(outer_instances(std::move(list)));
-    };
+    return watch_changes(service, [list = std::make_shared<InstanceList>(), callback = std::move(callback)](
+                                      const std::vector<ServiceChange>& changes) { callback(list->apply(changes)); });
+}
+
+Watch ServiceRegistry::watch_changes(const std::string& service,
+                                     std::function<void(const std::vector<ServiceChange>&)> callback) {
+    require_callback(callback, service);
+    ServiceChanges changes{impl_->call(&recipes::ServiceRegistry::watch, node_name(service), recipes::Follow::kData)};
     return start_with_current(impl_->origin(), service,
-                              delivery_of(impl_->origin(), std::move(lists), std::move(call)));
+                              delivery_of(impl_->origin(), std::move(changes), std::move(callback)));
 }
 
 }  // namespace zabd::simple

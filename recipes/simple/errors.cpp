@@ -13,6 +13,9 @@ constexpr bool same_number(Errc outer, auto inner) { return std::to_underlying(o
 
 static_assert(same_number(Errc::kNotSent, client::Errc::kNotSent));
 static_assert(same_number(Errc::kRequestTooLarge, client::Errc::kRequestTooLarge));
+static_assert(same_number(Errc::kPositionTooOld, client::Errc::kPositionTooOld));
+static_assert(same_number(Errc::kOtherHistory, client::Errc::kOtherHistory));
+static_assert(same_number(Errc::kSnapshotLost, client::Errc::kSnapshotLost));
 static_assert(same_number(Errc::kMixedContenders, recipes::LockErrc::kMixedContenders));
 static_assert(same_number(Errc::kContenderGone, recipes::LockErrc::kContenderGone));
 static_assert(same_number(Errc::kLimitDiffers, recipes::LockErrc::kLimitDiffers));

@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <exception>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -49,6 +50,7 @@ enum class Errc {
     kSystemError = -1,       // refused, as on a full disk or at a limit of the server
     kConnectionLoss = -4,    // sent, but the connection broke before the reply
     kMarshallingError = -5,  // also a counter whose node holds no number
+    kUnimplemented = -6,     // the server is ZooKeeper or zabd 0.6, and has no snapshots and feeds
     kOperationTimeout = -7,  // sent, but no reply in time; or no session in time
     kBadArguments = -8,      // an invalid path or setting, or a file that cannot be used
     kNoNode = -101,
@@ -65,6 +67,9 @@ enum class Errc {
     kNotSent = -1001,          // the request was never sent, so it had no effect
     kRequestTooLarge = -1002,  // above Options::request_bytes_max
     kTooManyRequests = -1003,  // above Options::requests_max or queued_bytes_max
+    kPositionTooOld = -1005,   // the server's log no longer has the changes after the position: read the subtree again
+    kOtherHistory = -1006,     // the position is from before a restore, or of another ensemble: the same
+    kSnapshotLost = -1007,     // the read of a subtree was interrupted, and the subtree has changed meanwhile
     kMixedContenders = 1,      // clients of both Curator and kazoo use the lock, and ignore each other
     kContenderGone = 2,        // the session expired during the wait for a grant, or its node was deleted: see Lock
     kLimitDiffers = 4,         // other clients give the semaphore another number of leases
@@ -533,6 +538,11 @@ struct ServiceInstance {
     bool enabled = true;           // false: it is drained, and only all_instances() has it
 };
 
+struct ServiceChange {
+    std::string id{};
+    std::optional<ServiceInstance> instance{};  // nullopt: it has left, or is disabled
+};
+
 /// Service discovery, with the nodes of Curator's: base/name/id. Lists of instances are ordered by id.
 class ServiceRegistry {
 public:
@@ -552,6 +562,70 @@ public:
     /// Reports the enabled instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
     [[nodiscard]] Watch watch(const std::string& service,
                               std::function<void(const std::vector<ServiceInstance>&)> callback);
+    /// The same, but after the first call only what has changed. That costs the same in a service of any size.
+    [[nodiscard]] Watch watch_changes(const std::string& service,
+                                      std::function<void(const std::vector<ServiceChange>&)> callback);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+// --- following a subtree ---------------------------------------------------------------------------------------------
+
+/// The place after a transaction. It is valid at every member, so a program may store it and resume there.
+struct Position {
+    std::int64_t history = 0;  // the cluster ID, which a restore changes
+    std::uint64_t zxid = 0;
+
+    /// Such as "2f3a9c0d11e84b76-0x200000007", as in zabctl and over HTTP.
+    [[nodiscard]] std::string text() const;
+    /// Fails with kBadArguments if the text is no position.
+    [[nodiscard]] static Position parse(std::string_view text);
+};
+
+struct Subtree {
+    std::map<std::string, Node> nodes;  // by path; empty if the root does not exist
+    Position position;
+};
+
+/// Reads a node and all below it as they were at one position, while writes go on. Nodes that the client may not read are
+/// missing, with all below them; for the root it fails with kNoAuth.
+[[nodiscard]] Subtree read_subtree(const Client& client, const std::string& path);
+
+struct Change {
+    enum class Type : std::uint8_t {
+        kCreated,
+        kChanged,
+        kDeleted,
+        kCreatedUnreadable,  // the client may not read it, so only its deletion follows
+        kReadAgain,          // the feed cannot tell what has changed at and below this path, as after a new ACL
+    };
+    Type type = Type::kReadAgain;
+    std::string path{};
+    std::string data{};                // kCreated, kChanged
+    std::uint64_t zxid = 0;            // the changes of one transaction have the same
+    std::int64_t time = 0;             // ms since 1970
+    std::int32_t version = 0;          // kChanged
+    std::int64_t ephemeral_owner = 0;  // kCreated
+};
+
+struct Changes {
+    std::vector<Change> list;  // of whole transactions; empty if only the position has moved
+    Position position;         // after them
+};
+
+/// Every change at and below a path after a position, in commit order. It goes on by itself after a lost connection,
+/// leader or session. If the program does not call next(), the feed falls behind, and keeps only a few MiB.
+class Feed {
+public:
+    Feed(const Client& client, std::string path, Position after);
+
+    /// Fails with kPositionTooOld or kOtherHistory in place of a gap, and with kNoAuth if the root may not be read.
+    [[nodiscard]] Changes next();
+    /// nullopt if nothing has come within `limit`. No change is lost then.
+    [[nodiscard]] std::optional<Changes> next(Millis limit);
+    [[nodiscard]] std::optional<Changes> next(Cancellation& cancellation, std::optional<Millis> limit = {});
 
 private:
     struct Impl;
@@ -571,7 +645,7 @@ struct TreeEvent {
         kChanged,
         kRemoved,
         kFresh,   // the copy is up to date
-        kStale,   // the connection is down; kFresh follows the changes that were missed
+        kStale,   // see fresh(); kFresh follows the changes that were missed
         kLagged,  // the callback was 16384 events behind, and these were dropped: look at the copy again
     };
     Type type = Type::kFresh;
@@ -579,8 +653,9 @@ struct TreeEvent {
 };
 
 /// A local copy of a node, which need not exist, and of all below it. It follows the server, and lookups need no
-/// request. Nodes that the client may not read are missing. A new ACL causes no event, so it counts from the node's
-/// next change. If the tree outgrows the limits, the cache stops for good, and lookups fail with kOutOfRange.
+/// request. Nodes that the client may not read are missing, so add identities first. The copy is always a state that the
+/// tree had; with ZooKeeper or zabd 0.6 it may mix moments, and notices a new ACL late.
+/// If the tree outgrows the limits, the cache stops for good, and lookups fail with kOutOfRange.
 class TreeCache {
 public:
     /// Waits until the tree is loaded.
@@ -589,7 +664,8 @@ public:
     [[nodiscard]] std::optional<Node> find(std::string_view path) const;
     /// The children's names, sorted.
     [[nodiscard]] std::vector<std::string> children(std::string_view path) const;
-    /// False while the connection is down. Lookups then use the old copy.
+    /// False while the connection is down, the tree is loaded again, or the copy has been behind for two seconds.
+    /// Lookups then use the old copy.
     [[nodiscard]] bool fresh() const;
     /// Later lookups see every write that any client had a reply to before this call.
     void sync();

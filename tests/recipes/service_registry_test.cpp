@@ -190,4 +190,34 @@ TEST_CASE("an instance whose node a second copy has overwritten is restored, and
     });
 }
 
+TEST_CASE("the changes of a service name only the instances that differ, and cost no request", "[service_registry]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        auto other = co_await site.connect();
+        const bool reads = co_await is_zookeeper(other);
+        ServiceRegistry registry(client, "/discovery");
+        const ServiceInstance old{.name = "web", .id = "old"};
+        const auto stays = registry.announce(old);
+        ServiceInstance web{.name = "web", .id = "w1"};
+        auto announced = registry.announce(web);
+        co_await until_children(client, "/discovery/web", 2);
+        co_await client.create("/discovery/web/stranger", "no JSON");
+        auto watch = ServiceRegistry(other, "/discovery").watch("web");
+        const auto first = co_await watch.next_changes();
+        CHECK(first.size() == 2);
+        co_await client.remove("/discovery/web/stranger");
+        const auto before = other.counters().requests;
+        for (web.port = 0; web.port < 40; ++*web.port) {
+            web.enabled = *web.port % 2 == 1;
+            co_await registry.update(announced, web);
+            const auto changes = co_await watch.next_changes();
+            REQUIRE(changes.size() == 1);
+            CHECK(changes[0].id == "w1");
+            CHECK((web.enabled ? changes[0].instance.value().port == web.port : !changes[0].instance));
+        }
+        if (!reads) CHECK(other.counters().requests - before < 20);  // allows for elections
+    });
+}
+
 }  // namespace zabd::recipes::tests

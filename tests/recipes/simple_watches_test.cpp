@@ -4,6 +4,8 @@
 #include <atomic>
 #include <filesystem>
 #include <future>
+#include <random>
+#include <set>
 
 namespace zabd::simple::tests {
 namespace {
@@ -80,6 +82,43 @@ TEST_CASE("simple: a disabled instance leaves the list until it is enabled", "[s
         CHECK(comes_true([&] { return watched == listed; }));
         CHECK(registry.instances("web").size() == listed);
         CHECK(registry.all_instances("web").at(0).enabled == enabled);
+    }
+}
+
+TEST_CASE("simple: a list stays ordered when many instances join and leave at once", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    client.ensure_path("/services/web");
+    ServiceRegistry registry(client, "/services");
+    std::mutex mutex;
+    std::vector<std::string> listed;
+    std::set<std::string> of_changes, present;
+    const auto lists = registry.watch("web", [&](const auto& all) {
+        const std::scoped_lock lock(mutex);
+        listed.clear();
+        for (const auto& instance : all) listed.push_back(instance.id);
+    });
+    const auto changes = registry.watch_changes("web", [&](const auto& some) {
+        const std::scoped_lock lock(mutex);
+        for (const auto& [id, instance] : some) instance ? void(of_changes.insert(id)) : void(of_changes.erase(id));
+    });
+    std::minstd_rand random(3);
+    for (int round = 0; round < 30; ++round) {
+        Transaction some;
+        for (int i = 0; i <= round % 10; ++i) {
+            const auto id = std::to_string(random() % 30);
+            if (present.erase(id) != 0) {
+                some.remove("/services/web/" + id);
+            } else {
+                some.create("/services/web/" + id, R"({"name":"web","id":")" + id + "\"}");
+                present.insert(id);
+            }
+        }
+        client.commit(some);
+        REQUIRE(comes_true([&] {
+            const std::scoped_lock lock(mutex);
+            return of_changes == present && std::ranges::equal(listed, present);
+        }));
     }
 }
 

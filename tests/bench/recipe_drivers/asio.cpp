@@ -165,20 +165,17 @@ Task list_service(Worker worker) {
     }
 }
 
-Task await_instances(ServiceWatch& watch, std::size_t wanted) {
-    for (;;) {
-        const auto instances = co_await watch.next();
-        if (instances.size() == wanted) co_return;
-    }
-}
-
 Task watch_service(Worker worker) {
     ServiceRegistry registry(worker.client, kPath);
-    for (auto watch = registry.watch(kService);; count(2)) {
+    auto watch = registry.watch(kService);
+    const auto all = co_await watch.next_changes();
+    require(all.size() == worker.load.nodes, "instances are missing");
+    for (;; count(2)) {
         auto announced = registry.announce(kInstance);
-        co_await await_instances(watch, worker.load.nodes + 1);
+        const auto joined = co_await watch.next_changes();
         co_await announced.close();
-        co_await await_instances(watch, worker.load.nodes);
+        const auto left = co_await watch.next_changes();
+        require(joined.at(0).instance && !left.at(0).instance, "a change is missing");
     }
 }
 

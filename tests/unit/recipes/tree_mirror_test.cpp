@@ -77,4 +77,43 @@ TEST_CASE("children are told from what is below them, whatever their names", "[r
     CHECK(mirror.children("/none").empty());
 }
 
+TEST_CASE("changes fit only a copy that could have had them", "[recipes][tree]") {
+    using enum ChangeType;
+    struct Case {
+        const char* name;
+        std::vector<Change> changes;
+        bool fits;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"a new subtree", {{kCreated, "/a/x"}, {kCreated, "/a/x/y"}, {kChanged, "/a/x/y"}}, true},
+        {"all goes and comes back", {{kDeleted, "/a/b"}, {kDeleted, "/a"}, {kCreated, "/a"}}, true},
+        {"an unreadable node comes and goes", {{kCreatedUnreadable, "/a/x"}, {kDeleted, "/a/x"}}, true},
+        {"a node below an unreadable one", {{kCreatedUnreadable, "/a/x"}, {kCreated, "/a/x/y"}}, false},
+        {"a node that exists", {{kCreated, "/a/b"}}, false},
+        {"the value of an unknown node", {{kChanged, "/a/x"}}, false},
+        {"the value of a deleted node", {{kDeleted, "/a/b"}, {kChanged, "/a/b"}}, false},
+        {"a deletion below an unknown node", {{kDeleted, "/a/x/y"}}, false},
+        {"the deletion of a parent", {{kDeleted, "/a"}}, false},
+        {"a new ACL", {{kChanged, "/a"}, {kReadAgain, "/a/b"}}, false},
+    }));
+    CAPTURE(c.name);
+    CHECK(mirror_of({"/a", "/a/b"}).fits("/a", c.changes) == c.fits);
+}
+
+TEST_CASE("the difference of two copies removes children first, and adds parents first", "[recipes][tree]") {
+    const auto before = mirror_of({"/a", "/a/again", "/a/again/x", "/a/new-value", "/a/same"});
+    TreeMirror after;
+    after.add("/a", node(1, 1));
+    after.add("/a/again", node(5, 5));
+    after.add("/a/again/y", node(6, 6));
+    after.add("/a/new-value", node(1, 7));
+    after.add("/a/same", node(1, 1));
+    const TreeChanges expected{{Type::kRemoved, "/a/again/x"},
+                               {Type::kRemoved, "/a/again"},
+                               {Type::kAdded, "/a/again"},
+                               {Type::kAdded, "/a/again/y"},
+                               {Type::kChanged, "/a/new-value"}};
+    CHECK(before.changes_to(after) == expected);
+}
+
 }  // namespace zabd::recipes
