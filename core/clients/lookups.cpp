@@ -38,12 +38,19 @@ LookedUp look_up(const WalkContext& context, const WalkQuery& query) {
     return {std::move(answer), read_frame_of(wire::OpCode::kGetChildren2, query.below), bytes, nodes_read};
 }
 
+/// A watch, or the end of a snapshot.
+bool is_free(const Client& client) {
+    const auto* query = std::get_if<SubtreeQuery>(client.lookup.get());
+    return query && (query->as_watch || query->request.action == wire::SubtreeRequest::Action::kClose);
+}
+
 }  // namespace
 
 void Lookups::begin(Client& client, const Lookup& lookup) {
     ++count_;
-    ++core_.status.traffic.received;
     client.lookup = std::make_unique<TreeQuery>(lookup.query);
+    if (is_free(client)) return;
+    ++core_.status.traffic.received;
     if (lookup.continues) delayed_.insert(client.id);
     client.heard = core_.now.monotonic;
     client.timeout = core_.options.sessions.timeout_max;  // a throttled client is woken after a third of its timeout
@@ -74,7 +81,7 @@ void Lookups::serve_subtree(Client& client, const SubtreeQuery& query, Outputs& 
     std::optional<SubtreeAnswer> answer;
     if (!following_.contains(client.id)) {
         if (core_.zab().withholds_data()) return finish(client, SubtreeAnswer{.error = kTreeWithheld}, out);
-        if (!admits(client, *request, 0, SubtreeAnswer{}, out)) return;
+        if (!is_free(client) && !admits(client, *request, 0, SubtreeAnswer{}, out)) return;
         delayed_.erase(client.id);
         answer = subtrees_.answer(client, query, out);
         if (!answer) following_.insert(client.id);
@@ -84,6 +91,7 @@ void Lookups::serve_subtree(Client& client, const SubtreeQuery& query, Outputs& 
     following_.erase(client.id);
     const auto bytes = answer->entries.size();
     core_.work.add(Work::of_bytes(bytes));
+    if (is_free(client)) return finish(client, *std::move(answer), out);
     count_and_finish(client, *request, bytes, core_.work.counted() - work_before, *std::move(answer), out);
 }
 
@@ -117,7 +125,7 @@ void Lookups::count_and_finish(Client& client, const Request& request, std::size
 void Lookups::finish(Client& client, TreeAnswer answer, Outputs& out) {
     delayed_.erase(client.id);
     --count_;
-    ++core_.status.traffic.sent;
+    if (!is_free(client)) ++core_.status.traffic.sent;
     out.items.emplace_back(LookupAnswered{client.id, std::make_shared<TreeAnswer>(std::move(answer))});
     replies_.note_closed(client);
 }

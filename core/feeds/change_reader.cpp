@@ -71,8 +71,8 @@ ChangeReader::Stop ChangeReader::read(const Asked& asked, FeedCursor& cursor, st
     const auto* root = state.tree.find(asked.root);
     const bool checks = core_.options.prepare.check_acls && !reads_everything(asked.identities);
     znode::Permissions permissions(asked.identities);
-    if (checks && root && root->acl != AclId::kOpen && !permissions.allow(state.acls.list(root->acl), wire::kRead))
-        return Stop::kNoAuth;
+    const bool checks_root = checks && !asked.as_watch && root && root->acl != AclId::kOpen;
+    if (checks_root && !permissions.allow(state.acls.list(root->acl), wire::kRead)) return Stop::kNoAuth;
 
     const auto end = last_change(asked.root, root);
     if (const auto stop = checks ? scout(cursor) : Stop::kComplete; stop != Stop::kComplete) return stop;
@@ -118,7 +118,9 @@ wire::TxnHeader ChangeReader::select(const LogRecord& record, const Asked& asked
     const auto header = znode::read_effects(record.txn.view(), effects_);
     core_.work.add(Work::kItem / 4 * (1 + effects_.size()));
     std::erase_if(effects_, [&](const znode::Effect& effect) {
-        return effect.kind != Kind::kEndSession && !is_in_scope(effect.path, asked.root, asked.scope.depth);
+        if (effect.kind == Kind::kEndSession || is_in_scope(effect.path, asked.root, asked.scope.depth)) return false;
+        const bool of_list = asked.with_lists && (effect.kind == Kind::kCreate || effect.kind == Kind::kDelete);
+        return !of_list || !is_in_scope(znode::parent_path(effect.path), asked.root, asked.scope.depth);
     });
     return header;
 }

@@ -42,6 +42,8 @@ public:
         znode::Identities identities;
         /// Whether there is memory for the entries of a transaction of this size.
         std::function<bool(std::size_t bytes)> fits;
+        bool as_watch = false;  // this and the next as in SubtreeQuery
+        bool with_lists = false;
     };
     enum class Stop : std::uint8_t {
         kComplete,   // the cursor is at the applied zxid

@@ -41,6 +41,7 @@ bool Feeds::follow(Client& client, std::string_view root, const wire::SubtreeReq
     feed.end = serves ? log_.objection_to(request.after) : BatchStatus::kInterrupted;
     if (!feed.end) feed.history = position_applied(core_.pipeline).history;
     feed.owes_position = !waits;
+    if (const auto* query = std::get_if<SubtreeQuery>(client.lookup.get())) feed.with_lists = query->with_lists;
     if (!client.lookup) {
         feed.window_bytes = parts_.tenants.any() ? kTenantWindowBytes : core_.options.feed_window_bytes;
         feed.told_at = core_.now.monotonic;
@@ -78,7 +79,7 @@ void Feeds::end_wait(ConnectionId lookup) {
 }
 
 void Feeds::remove(Feed& feed) {
-    if (feed.state == Feed::State::kWaiting) waiting_.remove(feed);
+    if (feed.state == Feed::State::kWaiting) waiting_for(feed).remove(feed);
     if (feed.state == Feed::State::kAwaitsLog) awaiting_log_.erase(feed.in_log_queue);
     if (feed.in_silence) {
         silence_.erase(*feed.in_silence);
@@ -95,7 +96,7 @@ void Feeds::remove(Feed& feed) {
 
 void Feeds::wake(Feed& feed) {
     if (feed.state == Feed::State::kWaiting) {
-        waiting_.remove(feed);
+        waiting_for(feed).remove(feed);
         feed.cursor.read = core_.zxid_applied();
     }
     if (feed.state == Feed::State::kAwaitsLog) awaiting_log_.erase(feed.in_log_queue);
@@ -127,23 +128,29 @@ Feeds::Feed* Feeds::take_due(Client& client) {
 Feeds::Served Feeds::serve(Feed& feed, Client& client, std::string& bytes, Outputs& out) {
     using enum ChangeReader::Stop;
     const auto begin = bytes.size();
+    const auto* query = std::get_if<SubtreeQuery>(client.lookup.get());
+    const bool as_watch = query && query->as_watch;
+    std::size_t bytes_wanted = 0;
     const auto fits = [&](std::size_t more) {
-        return client.lookup || parts_.replies.buffers().admits(client.id, more);
+        if (!query) return parts_.replies.buffers().admits(client.id, more);
+        if (bytes.size() + more > query->bytes_max) bytes_wanted = more;
+        return bytes_wanted == 0;
     };
-    const auto stop =
-        feed.end ? kComplete : reader_.read({feed.root, feed.scope, client.identities, fits}, feed.cursor, bytes);
+    const ChangeReader::Asked asked{feed.root,       feed.scope, client.identities,
+                                    std::cref(fits), as_watch,   feed.with_lists};
+    const auto stop = feed.end ? kComplete : reader_.read(asked, feed.cursor, bytes);
     const auto written = bytes.size() - begin;
     if (stop == kNoAuth) feed.end = BatchStatus::kNoAuth;
-    if (parts_.tenants.any()) parts_.tenants.charge_bytes(client, feed.root, written);
+    if (parts_.tenants.any() && !as_watch) parts_.tenants.charge_bytes(client, feed.root, written);
 
     const auto status = feed.end.value_or(stop == kComplete ? BatchStatus::kComplete : BatchStatus::kMore);
-    const bool speaks = written != 0 || feed.end || (feed.owes_position && stop == kComplete);
+    const bool speaks = written != 0 || bytes_wanted != 0 || feed.end || (feed.owes_position && stop == kComplete);
     if (speaks) feed.owes_position = stop != kComplete;
     if (feed.end) {
         feed.state = Feed::State::kNew;
     } else if (stop == kComplete) {
         feed.state = Feed::State::kWaiting;
-        waiting_.add(feed);
+        waiting_for(feed).add(feed);
     } else if (stop == kAwaitsLog) {
         feed.state = Feed::State::kAwaitsLog;
         feed.in_log_queue = awaiting_log_.insert(awaiting_log_.end(), &feed);
@@ -152,7 +159,7 @@ Feeds::Served Feeds::serve(Feed& feed, Client& client, std::string& bytes, Outpu
         client.due_feeds.push_back(std::int64_t{feed.key.second});
     }
     if (!speaks) return {.blocked = stop == kNoSpace};
-    return {wire::BatchHead{feed.key.second, status, {feed.history, feed.cursor.read}}};
+    return {wire::BatchHead{feed.key.second, status, {feed.history, feed.cursor.read}}, false, bytes_wanted};
 }
 
 bool Feeds::send_next(Client& client, Outputs& out) {
@@ -163,7 +170,7 @@ bool Feeds::send_next(Client& client, Outputs& out) {
     wire::ReplyWriter writer(out.bytes);
     const auto head_at = out.bytes.size();
     wire::encode(writer.encoder(), wire::BatchHead{});
-    auto [head, blocked] = serve(*feed, client, out.bytes, out);
+    auto [head, blocked, bytes_wanted] = serve(*feed, client, out.bytes, out);
     if (!head) {
         out.bytes.resize(writer.begin());
         return !blocked;
@@ -185,9 +192,10 @@ std::optional<SubtreeAnswer> Feeds::answer(Client& client, Outputs& out) {
     auto* feed = take_due(client);
     if (!feed) return std::nullopt;
     SubtreeAnswer answer;
-    const auto head = serve(*feed, client, answer.entries, out).head;
-    if (!head) return std::nullopt;
-    answer.head = *head;
+    const auto served = serve(*feed, client, answer.entries, out);
+    if (!served.head) return std::nullopt;
+    answer.head = *served.head;
+    answer.bytes_wanted = served.bytes_wanted;
     remove(*feed);
     return answer;
 }
@@ -219,18 +227,20 @@ void Feeds::applied(const Applied& applied) {
     if (!applied.exact) return acl_changes_.forget(zxid);
     const auto& changes = core_.machine().changes();
     const auto& state = core_.machine().state();
-    const auto wake_for = [&](std::string_view path) {
-        core_.work.add(Work::kItem / 4);
-        waiting_.take(path, [&](Feed& feed) {
+    const auto wake_for = [&](std::string_view path, bool only_its_list = false) {
+        const auto wake_one = [&](Feed& feed) {
             core_.work.add(Work::kItem / 4);
             feed.cursor.read = applied.before;
             make_due(feed);
-        });
+        };
+        core_.work.add(Work::kItem / 4);
+        waiting_with_lists_.take(path, wake_one);
+        if (!only_its_list) waiting_.take(path, wake_one);
     };
     for (const auto& trigger : changes.triggers) {
         if (trigger.acl != AclId::kOpen && trigger.type == wire::EventType::kNodeDeleted)
             acl_changes_.note_deletion(zxid, trigger, state.acls);
-        if (!feeds_.empty() && trigger.type != wire::EventType::kNodeChildrenChanged) wake_for(trigger.path);
+        if (!feeds_.empty()) wake_for(trigger.path, trigger.type == wire::EventType::kNodeChildrenChanged);
     }
     if (applied.header.type != wire::OpCode::kSetAcl) return;
     const auto path = state.tree.path_of(*changes.nodes.at(0).node);

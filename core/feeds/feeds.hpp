@@ -9,12 +9,10 @@
 //           tenants afterwards, which delays the request that renews its window.
 #pragma once
 
-#include "base/ring.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
 #include "core/clients/replies.hpp"
-#include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member_role.hpp"
@@ -26,6 +24,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
@@ -43,7 +42,7 @@ public:
     struct Parts {
         const MemberRole& role;
         ConnectionTable& connections;
-        Scheduler& scheduler;
+        std::function<void(Client&)> give_turn;
         Replies& replies;
         Tenants& tenants;
         ClientWatches& watches;
@@ -90,6 +89,7 @@ private:
         std::optional<wire::BatchStatus> end{};
         std::size_t place = 0;  // see WaitingFeeds
         std::list<Feed*>::iterator in_log_queue{};
+        bool with_lists = false;  // see SubtreeQuery
         // Only of a connection's feed:
         std::size_t window_bytes = 0;  // left
         Zxid told{};
@@ -98,6 +98,9 @@ private:
     };
 
     [[nodiscard]] bool count_as_watch(const Client& client, std::string_view root, Outputs& out);
+    [[nodiscard]] WaitingFeeds<Feed>& waiting_for(const Feed& feed) {
+        return feed.with_lists ? waiting_with_lists_ : waiting_;
+    }
     void remove(Feed& feed);
     /// Serves the feed in its client's next turn. If it was waiting, it has missed nothing up to the applied zxid.
     void wake(Feed& feed);
@@ -109,6 +112,7 @@ private:
     struct Served {
         std::optional<wire::BatchHead> head{};  // nullopt: it has nothing to say
         bool blocked = false;                   // by the send buffers
+        std::size_t bytes_wanted = 0;           // see SubtreeAnswer
     };
     /// Appends entries to `bytes`. Unless the batch ends the feed, the feed is in its next state afterwards.
     [[nodiscard]] Served serve(Feed& feed, Client& client, std::string& bytes, Outputs& out);
@@ -122,6 +126,7 @@ private:
 
     std::map<Key, Feed> feeds_;
     WaitingFeeds<Feed> waiting_;
+    WaitingFeeds<Feed> waiting_with_lists_;
     std::list<Feed*> awaiting_log_;                                      // the oldest first
     std::list<Feed*> silence_;                                           // connections' feeds, by told_at
     std::map<std::pair<ConnectionId, std::string>, std::size_t> roots_;  // how many feeds share a watch

@@ -54,12 +54,17 @@ BatchStatus SnapshotWalk::write(const Page& page) {
             collect(page, level);
         } else {
             std::ranges::pop_heap(level.run, comes_later());
-            const auto child = std::move(level.run.back());
+            auto child = std::move(level.run.back());
             level.run.pop_back();
-            run_bytes_ -= kChildBytes + child.name.size();
             append_name(path_, child.name);
             if (!visit(page, page.former.find(level.id, child.id, position_.zxid), child.id))
                 return BatchStatus::kInterrupted;
+            if (page.room && page.room->bytes_wanted != 0) {
+                level.run.push_back(std::move(child));
+                std::ranges::push_heap(level.run, comes_later());
+                return BatchStatus::kMore;
+            }
+            run_bytes_ -= kChildBytes + child.name.size();
         }
     }
     return BatchStatus::kComplete;
@@ -82,6 +87,11 @@ bool SnapshotWalk::visit(const Page& page, const FormerNode* former, NodeId id) 
         if (scope_.acls) node.acl = acl ? *acl : state.acls.list(AclId::kOpen);
         if (scope_.acls && !(permits(page, acl, wire::kAdmin) && permits(page, acl_now, wire::kAdmin)))
             node.acl = znode::redacted(node.acl);
+    }
+    const auto bytes = sizeof node + node.path.size() + node.data.value_or("").size();
+    if (page.room && !levels_.empty() && page.entries.size() + bytes > page.room->bytes_max) {
+        page.room->bytes_wanted = bytes;
+        return true;
     }
     wire::Encoder out(page.entries);
     wire::encode(out, node);

@@ -23,12 +23,18 @@ public:
     SnapshotWalk(std::string_view root, wire::Scope scope, wire::Position position)
         : root_(root), scope_(scope), position_(position), path_(root) {}
 
+    /// See SubtreeQuery::bytes_max.
+    struct Room {
+        std::size_t bytes_max;
+        std::size_t bytes_wanted = 0;
+    };
     struct Page {
         const CoreContext& core;
         const FormerNodes& former;
         znode::Permissions& permissions;
         std::size_t bytes_max;  // the last node exceeds it
         std::string& entries;
+        Room* room = nullptr;
     };
     /// kInterrupted: the caller has lost a permission that it had at the position.
     [[nodiscard]] wire::BatchStatus write(const Page& page);
@@ -53,7 +59,7 @@ private:
         bool exhausted = false;
     };
 
-    /// Writes the node at path_, and descends if it may. False: a permission was lost.
+    /// Writes the node at path_, and descends if it may, unless it lacks room. False: a permission was lost.
     [[nodiscard]] bool visit(const Page& page, const FormerNode* former, NodeId id);
     /// Collects the next run of the level at path_.
     void collect(const Page& page, Level& level);

@@ -19,7 +19,7 @@ ConnectionId owner_for(const Client& client) { return client.lookup ? Connection
 }  // namespace
 
 wire::BatchHead Snapshots::page(const Client& client, std::string_view root, const wire::SubtreeRequest& request,
-                                std::string& entries) {
+                                std::string& entries, SnapshotWalk::Room* room) {
     ZABD_ASSERT(core_.machine().is_consistent());
     const Key key{owner_for(client), request.id};
     const bool is_first = request.action == wire::SubtreeRequest::Action::kFirstPage;
@@ -36,7 +36,7 @@ wire::BatchHead Snapshots::page(const Client& client, std::string_view root, con
     auto& [walk, used_at, bytes] = found->second;
     const auto begin = entries.size();
     znode::Permissions permissions(client.identities);
-    const auto status = walk.write({core_, former_, permissions, core_.options.snapshot_page_bytes, entries});
+    const auto status = walk.write({core_, former_, permissions, core_.options.snapshot_page_bytes, entries, room});
     const wire::BatchHead head{request.id, status, walk.position()};
     if (status == BatchStatus::kInterrupted) entries.resize(begin);
     if (tenants_.any()) tenants_.charge_bytes(client, walk.root(), entries.size() - begin);

@@ -35,7 +35,7 @@ public:
 
     /// For kFirstPage and kNextPage: appends the page's entries. `root` is a valid path. All lookups share one set of ids.
     [[nodiscard]] wire::BatchHead page(const Client& client, std::string_view root, const wire::SubtreeRequest& request,
-                                       std::string& entries);
+                                       std::string& entries, SnapshotWalk::Room* room = nullptr);
     void close(const Client& client, std::int64_t id);
     void drop(ConnectionId connection);
 

@@ -42,10 +42,11 @@ ErrorCode SubtreeRequests::answer(Client& client, std::string_view body, Outputs
 }
 
 std::optional<SubtreeAnswer> SubtreeRequests::answer(Client& client, const SubtreeQuery& query, Outputs& out) {
-    const auto& [root, request, waits] = query;
+    const auto& root = query.root;
+    const auto& request = query.request;
     if (!is_valid(root, request)) return SubtreeAnswer{.error = ErrorCode::kBadArguments};
     if (request.action == Action::kFollow) {
-        const bool begun = feeds_.follow(client, root, request, waits, out);
+        const bool begun = feeds_.follow(client, root, request, query.waits, out);
         ZABD_ASSERT(begun);  // the shell limits lookups
         return std::nullopt;
     }
@@ -53,7 +54,9 @@ std::optional<SubtreeAnswer> SubtreeRequests::answer(Client& client, const Subtr
     if (request.action == Action::kClose) {
         snapshots_.close(client, request.id);
     } else {
-        answer.head = snapshots_.page(client, root, request, answer.entries);
+        SnapshotWalk::Room room{query.bytes_max};
+        answer.head = snapshots_.page(client, root, request, answer.entries, &room);
+        answer.bytes_wanted = room.bytes_wanted;
     }
     return answer;
 }

@@ -77,11 +77,19 @@ struct SubtreeQuery {
     wire::SubtreeRequest request{};
     /// For kFollow: no answer comes before a change, an error, or EndLookupWait, which gives the status kPaused.
     bool waits = false;
+    /// The batch ends before a transaction or a node that would take it beyond this size. A snapshot's root is exempt.
+    std::size_t bytes_max = SIZE_MAX;
+    /// For kFollow without values. Like a watch, the feed is free of rate limits, counts as no request, and goes on
+    /// while the root is unreadable.
+    bool as_watch = false;
+    /// For kFollow: it also has the creations and deletions just below its depth, which change lists of children.
+    bool with_lists = false;
 };
 struct SubtreeAnswer {
     wire::ErrorCode error = wire::ErrorCode::kOk;  // kBadArguments, kThrottledOp, or kTreeWithheld
     wire::BatchHead head{};
     std::string entries{};
+    std::size_t bytes_wanted = 0;  // of what SubtreeQuery::bytes_max has kept out next
 };
 
 using TreeQuery = std::variant<NodeQuery, WalkQuery, SubtreeQuery>;

@@ -308,6 +308,39 @@ TEST_CASE("a lookup waits for a change or its end, and is no connection meanwhil
     CHECK(answer.head.position.zxid == scene.now().zxid);
 }
 
+TEST_CASE("a lookup's batch ends before the transaction that it has no room for", "[core][feeds]") {
+    Server server;
+    Scene scene(server);
+    const auto begin = scene.now();
+    scene.create("/app", "1");
+    const auto small = scene.now();
+    scene.set("/app", std::string(5000, 'v'));
+    server.look_up(SubtreeQuery{.root = "/app", .request = {Action::kFollow, 0, {}, begin}, .bytes_max = 1000});
+    const auto first = std::get<SubtreeAnswer>(server.lookups().at(0));
+    CHECK(first.head.position.zxid == small.zxid);
+    CHECK(first.entries.size() <= 1000);
+
+    const wire::SubtreeRequest rest{Action::kFollow, 0, {}, small};
+    server.look_up(SubtreeQuery{.root = "/app", .request = rest, .bytes_max = first.bytes_wanted});
+    CHECK(std::get<SubtreeAnswer>(server.lookups().at(1)).head.position.zxid == scene.now().zxid);
+}
+
+TEST_CASE("a lookup with lists wakes for a new child, but not for a child's value", "[core][feeds]") {
+    Server server;
+    Scene scene(server);
+    scene.create("/app");
+    scene.create("/app/a");
+    const wire::SubtreeRequest request{Action::kFollow, 0, {wire::Depth::kNode, false}, scene.now()};
+    server.look_up(SubtreeQuery{.root = "/app", .request = request, .waits = true, .with_lists = true});
+    scene.set("/app/a", "1");
+    scene.create("/app/a/deep");
+    REQUIRE(server.lookups().empty());
+    scene.create("/app/b");
+    Lines lines;
+    add_changes(std::get<SubtreeAnswer>(server.lookups().at(0)).entries, lines);
+    CHECK(lines == Lines{"+/b=null"});
+}
+
 TEST_CASE("a member without a leader ends its feeds, which go on at another", "[core][feeds]") {
     Ensemble ensemble(3);
     REQUIRE(ensemble.elect());
