@@ -15,7 +15,7 @@
 #include "admin/ports.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/waiting/node_watches.hpp"
+#include "admin/waiting/wait_list.hpp"
 #include "admin/wanted_members.hpp"
 #include "base/host_port.hpp"
 #include "config/listeners.hpp"
@@ -68,9 +68,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
           slow_requests(config.layout().file(storage::SideFile::kSlowRequests), disk_jobs),
           sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
-          services{io,     config,   queries,        runtime.data(), sessions,     ports.capacity(),
-                   gate,   *watches, role_waiters,   sampler,        role_changes, slow_requests,
-                   stages, *audit,   member_queries, disks},
+          services{io,      config,       queries,       runtime.data(), sessions, ports.capacity(), gate, role_waiters,
+                   sampler, role_changes, slow_requests, stages,         *audit,   member_queries,   disks},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -85,6 +84,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_tree_write_routes(router, services);
         add_transfer_routes(router, services);
         add_grant_routes(router, services);
+        add_change_routes(router, services);
         add_event_routes(router, services);
         add_session_routes(router, services);
         add_watch_routes(router, services);
@@ -214,7 +214,6 @@ struct Admin::Impl final : public server::RuntimeObserver {
             role_waiters.wake_all();
         });
     }
-    void on_shared_watch(core::SharedWatchFired fired) override { watches->receive(std::move(fired)); }
     [[nodiscard]] int audit_pressure_percent() const override { return audit->pressure_percent(); }
     void on_audited(std::span<const core::Audited> records) override { audit->write(records); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
@@ -251,7 +250,6 @@ struct Admin::Impl final : public server::RuntimeObserver {
     server::Queries& queries;
     Ports ports;
     ReadGate gate{config, queries};
-    std::shared_ptr<NodeWatches> watches = std::make_shared<NodeWatches>(io.get_executor(), queries);
     WaitList role_waiters;
     CallerSessions sessions;
     TimeSeriesFile history_file;

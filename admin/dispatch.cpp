@@ -150,7 +150,7 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, con
     } catch (const RequestFailed& failed) {
         co_return failed.response;
     } catch (const http::NoMemory& lack) {
-        co_return error_reply(lack.transient ? 503 : 413, lack.transient ? "Busy" : "TooLarge", lack.what());
+        co_return no_memory_reply(lack);
     }
 }
 

@@ -84,15 +84,44 @@ std::string written_text(std::string_view path, const wire::Stat& stat) {
     return fmt::format(FMT_COMPILE(R"({{"path":{},"stat":{}}})"), string_text(path), stat_text(stat));
 }
 
-std::string export_line(const core::NodeView& node, std::optional<DataShown> data, bool with_acl) {
-    const KindTexts texts(node);
-    std::string line = "{";
-    if (with_acl) line.append(R"("acl":)").append(acl_text(node.acl)).append(",");
-    if (data) line.append(R"("data":)").append(data_or_null(node, *data)).append(",");
-    line += fmt::format(FMT_COMPILE(R"("kind":{},"path":{},"session":{},"stat":{},"ttl_ms":{}}})"), texts.kind,
-                        string_text(node.path), texts.session, stat_or_null(node), texts.ttl_ms);
-    line += '\n';
-    return line;
+void append_export_line(std::string& text, std::string_view root, const wire::SubtreeNode& node,
+                        std::optional<DataShown> data, bool with_acl) {
+    const core::NodeView view{wire::absolute_path(root, node.path), node.readable, node.stat,
+                              znode::kind_of(node.owner), znode::ttl_of(node.owner)};
+    const KindTexts texts(view);
+    text += '{';
+    if (with_acl) text.append(R"("acl":)").append(acl_text(node.acl)).append(",");
+    if (data) text.append(R"("data":)").append(node.data ? data_text(*node.data, *data) : "null").append(",");
+    text.append(R"("kind":)").append(texts.kind).append(R"(,"path":)").append(string_text(view.path));
+    text.append(R"(,"session":)").append(texts.session).append(R"(,"stat":)").append(stat_or_null(view));
+    text.append(R"(,"ttl_ms":)").append(texts.ttl_ms).append("}\n");
+}
+
+std::string node_event_text(std::string_view path, std::string_view type) {
+    return fmt::format(FMT_COMPILE(R"({{"path":{},"type":"{}"}})"), string_text(path), type);
+}
+
+std::string change_text(std::string_view root, const wire::FeedChange& change, Format format) {
+    const auto path = string_text(wire::absolute_path(root, change.path));
+    const auto data = change.data ? data_text(*change.data, {format, SIZE_MAX}) : "null";
+    const auto session = change.ephemeral_owner == 0 ? "null" : string_text(hex(SessionId{change.ephemeral_owner}));
+    switch (change.type) {
+        case wire::ChangeType::kCreated:
+        case wire::ChangeType::kCreatedUnreadable:
+            return fmt::format(FMT_COMPILE(R"({{"data":{},"path":{},"readable":{},"session":{},"type":"created"}})"),
+                               data, path, change.type == wire::ChangeType::kCreated, session);
+        case wire::ChangeType::kChanged:
+            return fmt::format(FMT_COMPILE(R"({{"data":{},"path":{},"type":"changed","version":{}}})"), data, path,
+                               change.version);
+        case wire::ChangeType::kDeleted: return fmt::format(FMT_COMPILE(R"({{"path":{},"type":"deleted"}})"), path);
+        case wire::ChangeType::kReadAgain: break;
+    }
+    return fmt::format(FMT_COMPILE(R"({{"path":{},"type":"read_again"}})"), path);
+}
+
+std::string transaction_text(const wire::FeedChange& first, std::string_view position, std::string_view changes) {
+    return fmt::format(FMT_COMPILE(R"({{"changes":[{}],"position":"{}","time_ms":{},"zxid":"{}"}})"), changes, position,
+                       first.time_ms, hex(first.zxid));
 }
 
 void ItemPage::add(const core::NodeView& node) {

@@ -24,8 +24,14 @@ struct DataShown {
 [[nodiscard]] std::string data_text(std::string_view data, DataShown shown);
 /// The answer to a write.
 [[nodiscard]] std::string written_text(std::string_view path, const wire::Stat& stat);
-/// One line of an export, with its end.
-[[nodiscard]] std::string export_line(const core::NodeView& node, std::optional<DataShown> data, bool with_acl);
+/// Appends one line of an export, with its end.
+void append_export_line(std::string& text, std::string_view root, const wire::SubtreeNode& node,
+                        std::optional<DataShown> data, bool with_acl);
+[[nodiscard]] std::string node_event_text(std::string_view path, std::string_view type);
+[[nodiscard]] std::string change_text(std::string_view root, const wire::FeedChange& change, Format format);
+/// `changes`: the texts of `first` and the others of its zxid, with commas between them.
+[[nodiscard]] std::string transaction_text(const wire::FeedChange& first, std::string_view position,
+                                           std::string_view changes);
 
 /// A page of children or of search results.
 class ItemPage {

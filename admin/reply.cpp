@@ -79,6 +79,10 @@ http::Response error_reply(wire::ErrorCode error, std::string_view path) {
     return error_reply(refusal.status, refusal.code, fmt::format("{}: {}", path, refusal.message));
 }
 
+http::Response no_memory_reply(const http::NoMemory& lack) {
+    return error_reply(lack.transient ? 503 : 413, lack.transient ? "Busy" : "TooLarge", lack.what());
+}
+
 http::Response failure_reply(const std::error_code& error, std::string_view path) {
     using enum client::Errc;
     if (error == kNotSent || error == kTooManyRequests)

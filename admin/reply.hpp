@@ -22,6 +22,7 @@ namespace zabd::admin {
 /// The response to a request that the core or a server answered with an error: 404 NoNode; 403 NoAuth; 409 BadVersion,
 /// NodeExists, NotEmpty, NoChildrenForEphemerals; 400 BadArguments, InvalidACL; 503 or 504 if there was no answer.
 [[nodiscard]] http::Response error_reply(wire::ErrorCode error, std::string_view path);
+[[nodiscard]] http::Response no_memory_reply(const http::NoMemory& lack);
 /// For an operation of the client library.
 [[nodiscard]] http::Response failure_reply(const std::error_code& error, std::string_view path);
 /// For a create that takes the parameter parents.

@@ -27,7 +27,6 @@ class RoleChanges;      // role_changes.hpp
 class Sampler;          // sampler.hpp
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
-class NodeWatches;      // node_watches.hpp
 class ReadGate;         // read_gate.hpp
 class WaitList;         // wait_list.hpp
 
@@ -39,7 +38,6 @@ struct Services {
     CallerSessions& sessions;
     http::Capacity& capacity;
     ReadGate& gate;
-    NodeWatches& watches;
     WaitList& role_waiters;  // woken when this member's role changes, or it gains or loses its quorum
     Sampler& sampler;
     RoleChanges& role_changes;
@@ -63,6 +61,7 @@ void add_tree_routes(Router& router, Services& services);          // api/tree_r
 void add_tree_write_routes(Router& router, Services& services);    // api/tree_writes.cpp
 void add_transfer_routes(Router& router, Services& services);      // api/tree_transfers.cpp
 void add_grant_routes(Router& router, Services& services);         // api/lock_grants.cpp
+void add_change_routes(Router& router, Services& services);        // api/changes.cpp
 void add_event_routes(Router& router, Services& services);         // api/events.cpp
 void add_session_routes(Router& router, Services& services);       // api/sessions.cpp
 void add_watch_routes(Router& router, Services& services);         // api/watches.cpp

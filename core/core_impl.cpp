@@ -210,7 +210,6 @@ void CoreImpl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
     first_in_line_.skip_to(pipeline_.machine().zxid_applied());
     clients_.state_replaced(out);
-    shared_watches_.skipped(out);
     pipeline_.step_zab(installed, out);
 }
 
@@ -270,7 +269,6 @@ void CoreImpl::applied(const Applied& applied, Outputs& out) {
         role_.count_applied(header);
     }
     clients_.applied(applied, out);
-    shared_watches_.applied(applied, out);
     if (!applied.complete) return;
     if (header.type == wire::OpCode::kCloseSession) clients_.replies().disconnect(header.session, out);
 }

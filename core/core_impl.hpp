@@ -11,7 +11,6 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/clients.hpp"
-#include "core/clients/shared_watches.hpp"
 #include "core/ensemble/read_barriers.hpp"
 #include "core/ensemble/session_upkeep.hpp"
 #include "core/ensemble/zab_outputs.hpp"
@@ -57,7 +56,6 @@ struct CoreImpl {
     // Clients' inputs go to Clients, those of peers to zab, and those of storage to the Pipeline, unless listed.
     void on(const OneOf<ClientInputs> auto& input, Outputs& out) { clients_.on(input, out); }
     void on(const ReadBarrier&, Outputs&) { read_barriers_.add(); }
-    void on(const SetSharedWatch& watch, Outputs&) { shared_watches_.on(watch); }
     void on(const OneOf<PeerInputs> auto& input, Outputs& out) { pipeline_.step_zab(input, out); }
     void on(const PeerOpened& opened, Outputs& out) { peers_.on(opened, out); }
     void on(const PeerClosed& closed, Outputs& out) { peers_.on(closed, out); }
@@ -120,7 +118,6 @@ struct CoreImpl {
     ZabOutputs zab_outputs_{context_, election_, peers_, router_};
     Clients clients_{context_, PipelineThrottle(pipeline_), role_, router_};
     ReadBarriers read_barriers_{context_, role_, router_};
-    SharedWatches shared_watches_{context_};
     znode::FirstInLine first_in_line_{pipeline_.machine().zxid_applied()};
     znode::Reaper reaper_;
     WriteProgress progress_;

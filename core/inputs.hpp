@@ -69,12 +69,6 @@ struct EndLookupWait {
 };
 /// Answered by ReadBarrierEnded (ensemble/read_barriers.hpp).
 struct ReadBarrier {};
-enum class WatchScope : std::uint8_t { kNone, kNode, kNodeAndChildren };
-/// Adds, changes or removes the watch of this path (clients/shared_watches.hpp).
-struct SetSharedWatch {
-    std::string_view path;
-    WatchScope scope = WatchScope::kNone;
-};
 /// The client has presented a certificate that this server trusts. Before the client's first frame, once for each
 /// spelling of the subject. The first spelling is its name, and the others only match ACLs.
 struct ClientCertificate {
@@ -121,9 +115,9 @@ struct ClientInherited {
     ClientImage image;
 };
 
-using ClientInputs = TypeGroup<ClientOpened, Lookup, EndLookupWait, ReadBarrier, SetSharedWatch, ClientCertificate,
-                               ClientFrame, SaslTokenChecked, SentToClient, SendBuffersFull, HotRestarting,
-                               ClientUnread, ClientClosed, ClientInherited>;
+using ClientInputs =
+    TypeGroup<ClientOpened, Lookup, EndLookupWait, ReadBarrier, ClientCertificate, ClientFrame, SaslTokenChecked,
+              SentToClient, SendBuffersFull, HotRestarting, ClientUnread, ClientClosed, ClientInherited>;
 
 // --- storage: disk and memory ----------------------------------------------------------------------------------------
 

@@ -34,10 +34,6 @@ struct LookupAnswered {
 struct ReadBarrierEnded {
     bool passed = false;
 };
-struct NodeEvent;
-struct SharedWatchFired {
-    std::shared_ptr<const NodeEvent> event{};  // null: any node may have changed, as by a snapshot from the leader
-};
 /// Whole frames with their prefixes. Several clients may share one range.
 struct SendToClient {
     ConnectionId connection;
@@ -64,8 +60,8 @@ struct CheckSaslToken {
     std::string token;
 };
 
-using ClientOutputs = TypeGroup<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken, LookupAnswered,
-                                ReadBarrierEnded, SharedWatchFired>;
+using ClientOutputs =
+    TypeGroup<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken, LookupAnswered, ReadBarrierEnded>;
 
 // --- storage ---------------------------------------------------------------------------------------------------------
 

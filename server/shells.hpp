@@ -130,7 +130,6 @@ private:
         }
         void step_down() override { execute(core::StepDown{}); }
         void rotate_key(const core::RotateKey& key) override { execute(key); }
-        void set_shared_watch(const core::SetSharedWatch& watch) override { execute(watch); }
         void flush_images() override { execute(core::FlushImages{}); }
         void reset_statistics(bool connections_only) override {
             shells_.reset_statistics(connections_only);
@@ -172,7 +171,6 @@ private:
     template <class Output>
     void execute(Output& output);
     void execute(core::LimitHit& output) { event_log_.write(output); }
-    void execute(core::SharedWatchFired& output) { observer_->on_shared_watch(std::move(output)); }
     void execute(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
     void execute(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void execute(core::DistrustData& output);

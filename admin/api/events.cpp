@@ -3,9 +3,11 @@
 #include "admin/body.hpp"
 #include "admin/json_text.hpp"
 #include "admin/metrics/sampler.hpp"
+#include "admin/node_json.hpp"
+#include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/waiting/node_wait.hpp"
+#include "admin/waiting/follower.hpp"
 #include "client/as_value.hpp"
 #include "server/system/process.hpp"
 #include "znode/path.hpp"
@@ -31,9 +33,10 @@ using client::kAsValue;
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kPathsMax = 50;                  // per stream
-constexpr std::size_t kPathBytes = 512;                // of memory for a watch, besides the copies of its path
-constexpr std::size_t kQueuedBytesMax = 256 << 10;     // of events that wait for a slow client
+constexpr std::size_t kPathsMax = 50;        // per stream
+constexpr std::size_t kPathBytes = 2 << 10;  // of memory for a feed, besides the copies of its path
+constexpr std::size_t kBacklogBytesMax = Follower::kBatchBytes / 2;  // beyond that, to read the nodes again is quicker
+constexpr std::chrono::milliseconds kRetryPause{200};                // after a feed was interrupted
 constexpr std::chrono::milliseconds kEventSpacing{2};  // between two writes, so that a busy node's events coalesce
 constexpr std::chrono::seconds kSilenceMax{15};        // proxies close connections that are silent for long
 
@@ -67,15 +70,6 @@ json sample_json(const Sample& sample) {
             {"sync_avg_us", number_or_null(sample.sync_avg_us)}};
 }
 
-std::string_view event_name(core::NodeEvent::Type type) {
-    using enum core::NodeEvent::Type;
-    return type == kCreated ? "created" : type == kDeleted ? "deleted" : type == kChildren ? "children" : "changed";
-}
-
-bool is_valid_token(const config::AdminConfig& admin, std::string_view token) {
-    return admin.operators.has_token(token) || admin.readers.has_token(token) || admin.applications.has_token(token);
-}
-
 /// The state of one event stream. Whatever it reports wakes its request.
 class EventStream {
 public:
@@ -84,17 +78,14 @@ public:
           exchange_(*call.request.exchange),
           memory_(call.request.memory),
           identities_(call.caller.identities),
+          token_(services.config.admin, call.request),
           role_entry_(services.role_waiters.add(call.request)),
           sample_entry_(with_samples ? services.sampler.waiters().add(call.request) : nullptr) {
         for (const auto& path : paths) {
-            own_bytes_ += kPathBytes + 4 * path.size();
-            nodes_[path].subscription = services.watches.subscribe(path, core::WatchScope::kNodeAndChildren,
-                                                                   [this](const auto& events) { queue(events); });
+            own_bytes_ += kPathBytes + 8 * path.size();
+            nodes_.try_emplace(path, services, call, path);
         }
         memory_->keep(own_bytes_);
-        const std::string_view authorization = call.request.header("authorization");
-        const auto token = authorization.substr(authorization.find_last_of(" \t") + 1);
-        if (is_valid_token(services.config.admin, token)) token_ = token;
     }
     EventStream(const EventStream&) = delete;
     EventStream& operator=(const EventStream&) = delete;
@@ -103,8 +94,9 @@ public:
     asio::awaitable<void> collect() {
         if (std::exchange(role_wakes_, services_.role_waiters.wakes()) != services_.role_waiters.wakes())
             co_await read_role();
-        if (std::exchange(missed_, false)) co_await read_nodes();
-        add_queued();
+        for (auto& [path, node] : nodes_)
+            if (node.follower.is_answered()) co_await take_changes(path, node);
+        if (std::ranges::any_of(nodes_, [](const auto& entry) { return entry.second.missed; })) co_await read_nodes();
         if (sample_entry_) add_sample();
     }
 
@@ -118,10 +110,11 @@ public:
                 written = Clock::now();
                 std::string().swap(text_);
             }
-            memory_->reset(own_bytes_ + queued_bytes_);
+            memory_->reset(own_bytes_);
             if (exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
-            co_await exchange_.wait_until(written + kSilenceMax);
-            if (!token_.empty() && !is_valid_token(services_.config.admin, token_)) co_return;
+            const auto wake_at = std::min(ask_for_changes(), written + kSilenceMax);
+            co_await exchange_.wait_until(wake_at);
+            if (token_.is_revoked()) co_return;
             spacing.expires_at(written + kEventSpacing);
             if (Clock::now() < spacing.expiry()) co_await spacing.async_wait(kAsValue);
             co_await collect();
@@ -131,10 +124,18 @@ public:
     [[nodiscard]] bool hidden_by_acls() const { return hidden_by_acls_; }
 
 private:
-    void add(std::string_view event, const json& data) {
-        text_.append("event: ").append(event).append("\ndata: ");
-        text_ += json_text(data);
-        text_ += "\n\n";
+    struct Node {
+        Node(Services& services, const Call& call, const std::string& path)
+            : follower(services, call, watch_of(path, wire::Depth::kChildren, true)) {}
+
+        Follower follower;
+        std::optional<bool> exists;  // as the client knows it
+        bool missed = true;          // the feed does not tell what has happened
+        Clock::time_point ask_at{};
+    };
+
+    void add(std::string_view event, std::string_view data) {
+        text_.append("event: ").append(event).append("\ndata: ").append(data).append("\n\n");
     }
 
     asio::awaitable<void> read_role() {
@@ -149,79 +150,93 @@ private:
                   {"leader", nullptr},
                   {"epoch", role.epoch}};
         if (role.leader) data["leader"] = static_cast<unsigned>(*role.leader);
-        add("role", data);
+        add("role", json_text(data));
     }
 
     void add_sample() {
         const auto sample = services_.sampler.newest();
         if (!sample || sample->at == sample_at_) return;
         sample_at_ = sample->at;
-        add("server", sample_json(*sample));
+        add("server", json_text(sample_json(*sample)));
     }
 
-    void queue(const std::shared_ptr<const NodeEvents>& events) {
-        exchange_.wake();
-        missed_ = missed_ || events->missed || queued_bytes_ + events->bytes > kQueuedBytesMax ||
-                  !memory_->try_reserve(events->bytes);
-        if (missed_) {
-            queued_.clear();
-            queued_bytes_ = 0;
-            return;
-        }
-        memory_->use(events->bytes);
-        queued_bytes_ += events->bytes;
-        queued_.push_back(events);
-    }
-
-    void add_node_event(const std::string& path, core::NodeEvent::Type type) {
-        add("node", {{"path", path}, {"type", event_name(type)}});
-    }
-
-    void add_queued() {
-        using enum core::NodeEvent::Type;
-        std::map<std::string_view, core::NodeEvent::Type> last;
-        for (const auto& events : queued_) {
-            for (const auto& event : events->list) {
-                const auto node = nodes_.find(event->path);
-                if ((event->of_child && node != nodes_.end()) || !event->is_visible_to(identities_)) continue;
-                const auto [before, first] = last.try_emplace(event->path, event->type);
-                if (!first && std::exchange(before->second, event->type) == event->type) continue;
-                if (node != nodes_.end()) node->second.exists = event->type != kDeleted;
-                add_node_event(event->path, event->type);
+    /// Returns when to come here again at the latest. Without a quorum the feeds rest. Follower::take() may have used
+    /// up the wake-up for other news.
+    Clock::time_point ask_for_changes() {
+        const auto now = Clock::now();
+        auto again = Clock::time_point::max();
+        for (auto& [path, node] : nodes_) {
+            if (node.follower.is_answered()) again = now;
+            if (node.ask_at > now) {
+                again = std::min(again, node.ask_at);
+            } else if (services_.gate.has_quorum()) {
+                node.follower.ask();
             }
         }
-        queued_ = std::vector<std::shared_ptr<const NodeEvents>>();
-        queued_bytes_ = 0;
+        return role_wakes_ == services_.role_waiters.wakes() ? again : now;
     }
 
-    /// After missed events, the client must read its nodes again.
+    void add_node_event(std::string_view path, std::string_view type) { add("node", node_event_text(path, type)); }
+
+    asio::awaitable<void> take_changes(const std::string& path, Node& node) {
+        try {
+            const auto batch = co_await node.follower.take();
+            if (batch.status == wire::BatchStatus::kInterrupted) node.ask_at = Clock::now() + kRetryPause;
+            const bool lags = batch.status == wire::BatchStatus::kMore && batch.entries.size() > kBacklogBytesMax;
+            node.missed = batch.failed() || lags;
+            if (!node.missed) add_changes(path, node, batch);
+        } catch (const http::NoMemory&) {
+            node.missed = true;
+        }
+        memory_->reset(own_bytes_ + text_.size());
+    }
+
+    /// Repeats coalesce. A child that is followed itself has its events from its own feed.
+    void add_changes(const std::string& root, Node& node, const FeedBatch& batch) {
+        using enum wire::ChangeType;
+        std::map<std::string, std::string_view> last;
+        const auto tell = [&](std::string_view relative, std::string_view type) {
+            const auto path = wire::absolute_path(root, relative);
+            if (std::ranges::count(relative, '/') > 1 || (!relative.empty() && nodes_.contains(path))) return;
+            if (std::exchange(last[path], type) != type) add_node_event(path, type);
+        };
+        batch.for_each([&](const wire::FeedChange& change) {
+            const bool is_root = change.path.empty();
+            const bool is_new = change.type == kCreated || change.type == kCreatedUnreadable;
+            tell(change.path, is_new ? "created" : change.type == kDeleted ? "deleted" : "changed");
+            if (is_root && (is_new || change.type == kDeleted)) node.exists = is_new;
+            if (is_root && change.type == kReadAgain) node.missed = true;
+            if (!is_root && change.type == kReadAgain) tell(change.path, "children");
+            if (!is_root && change.type != kChanged) tell(change.path.substr(0, change.path.rfind('/')), "children");
+        });
+    }
+
+    /// After missed events, the client must read its nodes again, and their feeds go on from now.
     asio::awaitable<void> read_nodes() {
-        using enum core::NodeEvent::Type;
-        const auto query = [this](server::QueryContext& context) {
+        Zxid applied;
+        const auto query = [this, &applied](server::QueryContext& context) {
+            applied = context.core().inspect().zxid_applied();
             std::vector<wire::ErrorCode> errors;
-            errors.reserve(nodes_.size());
             for (const auto& [path, node] : nodes_)
-                errors.push_back(context.core().inspect().node(path, identities_).error);
+                if (node.missed) errors.push_back(context.core().inspect().node(path, identities_).error);
             return errors;
         };
         const auto errors = co_await ask(services_.queries, query);
         hidden_by_acls_ = std::ranges::count(errors, wire::ErrorCode::kNoAuth) != 0;
         auto next = errors.begin();
         for (auto& [path, node] : nodes_) {
+            if (!std::exchange(node.missed, false)) continue;
+            node.follower.move_to({.zxid = applied}, true);
             const auto error = *next++;
             const auto existed = std::exchange(node.exists, error != wire::ErrorCode::kNoNode);
             if (!existed.has_value()) continue;
-            if (existed != node.exists) add_node_event(path, *existed ? kDeleted : kCreated);
+            if (existed != node.exists) add_node_event(path, *existed ? "deleted" : "created");
             if (error != wire::ErrorCode::kOk) continue;
-            add_node_event(path, kData);
-            add_node_event(path, kChildren);
+            add_node_event(path, "changed");
+            add_node_event(path, "children");
         }
     }
 
-    struct Node {
-        NodeWatches::Subscription subscription;
-        std::optional<bool> exists;  // as the client knows it
-    };
     struct RoleState {
         core::ServerState state;
         std::optional<ServerId> leader;
@@ -234,12 +249,9 @@ private:
     std::shared_ptr<http::Reservation> memory_;
     std::size_t own_bytes_ = 0;
     std::vector<wire::Id> identities_;
-    std::string token_;  // the caller's, if any: the stream ends when it is revoked
+    CallerToken token_;
     bool hidden_by_acls_ = false;
     std::map<std::string, Node> nodes_;
-    std::vector<std::shared_ptr<const NodeEvents>> queued_;
-    std::size_t queued_bytes_ = 0;
-    bool missed_ = true;
     WaitList::Entry role_entry_;
     std::optional<std::uint64_t> role_wakes_;  // when the role was last read
     std::optional<RoleState> role_;

@@ -5,7 +5,7 @@
 #include "admin/caller_sessions.hpp"
 #include "admin/locks/lock_claim.hpp"
 #include "admin/reply.hpp"
-#include "admin/waiting/node_wait.hpp"
+#include "admin/waiting/wait.hpp"
 #include "base/number.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "znode/acl_rules.hpp"
@@ -155,7 +155,7 @@ private:
 
     /// Like client::next_until(), but it also ends when the caller disconnects, or this member cannot serve the wait.
     asio::awaitable<std::optional<client::Event>> next_event(client::Watch& watch, recipes::Deadline deadline) {
-        using enum NodeWait::Outcome;
+        using enum Wait::Outcome;
         owner_.reset();
         const auto arrived = std::make_shared<std::optional<std::pair<boost::system::error_code, client::Event>>>();
         watch.next([arrived, exchange = call_.request.exchange](const auto& error, client::Event event) {
@@ -201,7 +201,7 @@ private:
     std::shared_ptr<client::Client> owner_;  // the attached session; released before each wait
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
-    NodeWait wait_{services_, call_.request, http::Capacity::Use::kWaitingLock};
+    Wait wait_{services_, call_.request, http::Capacity::Use::kWaitingLock};
     std::optional<http::Response> refusal_;  // a limit has forbidden the wait
 };
 

@@ -5,6 +5,7 @@
 #include "admin/body.hpp"
 #include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
+#include "admin/waiting/follower.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -49,24 +50,42 @@ asio::awaitable<NodeState> state_of_node(Services& services, const Call& call, W
     co_return co_await ask(services.queries, std::move(query));
 }
 
+/// The zxid of the last change. nullopt: there is none, or only the tree can tell what has happened.
+std::optional<Zxid> last_change_in(const FeedBatch& batch) {
+    std::optional<Zxid> last;
+    batch.for_each([&](const wire::FeedChange& change) {
+        last = change.type == wire::ChangeType::kReadAgain ? std::nullopt : std::optional(change.zxid);
+    });
+    return last;
+}
+
 /// The mark of the new state; `known` if the time is up.
 asio::awaitable<ChangeMark> await_change(Services& services, const Call& call, WaitsFor watched, ChangeMark known,
                                          std::chrono::milliseconds limit) {
-    using enum NodeWait::Outcome;
     const auto deadline = Clock::now() + limit;
-    NodeWait wait(services, call.request, http::Capacity::Use::kWaitingRead);
-    wait.watch(znode_path(call), watched);
-    for (bool over = limit.count() == 0;;) {
+    const bool deep = watched == WaitsFor::kSubtree;
+    const CallerToken token(services.config.admin, call.request);
+    Wait wait(services, call.request, http::Capacity::Use::kWaitingRead);
+    Follower follower(services, call,
+                      watch_of(znode_path(call), deep ? wire::Depth::kAll : wire::Depth::kNode,
+                               watched == WaitsFor::kDataAndChildren));
+    for (bool over = limit.count() == 0 && !deep, changed_below = false;;) {
         const auto state = co_await state_of_node(services, call, watched);
         if (state.error != wire::ErrorCode::kOk) throw RequestFailed{error_reply(state.error, znode_path(call))};
-        if (state.is_after(known)) co_return state.mark;
+        if (changed_below || state.is_after(known)) co_return deep ? state.applied : state.mark;
         if (over && state.applied < known)
             throw RequestFailed{error_reply(503, "NotServing",
                                             "the zxid in after is ahead of this ensemble: begin again with after=0x0")};
         if (over) co_return known;
-        const auto outcome = co_await wait.next(deadline);
-        if (outcome == kRefused) throw RequestFailed{too_many_waiting_reply(services.capacity)};
-        over = outcome != kLookAgain;
+        const bool from_known = deep && known && *known <= state.applied;
+        const auto from = from_known ? *known : state.applied;
+        follower.move_to({.zxid = from}, from == state.applied);
+        const auto batch = co_await follower.next(wait, token, deadline);
+        call.request.memory->reset(0);
+        if (const auto last = last_change_in(batch); !deep && last > known) co_return last;
+        const bool has_news = batch.failed() || !batch.entries.empty();
+        changed_below = from_known && has_news;
+        over = !has_news || Clock::now() >= deadline;
         if (over) co_await services.gate.confirm();  // "no change" must be current too
     }
 }

@@ -11,6 +11,7 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -24,6 +25,8 @@ namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
+
+constexpr std::size_t kSnapshotPageBytes = 64 << 10;
 
 // --- sorted children -------------------------------------------------------------------------------------------------
 // A node's children, sorted and filtered: GET /api/v1/tree/PATH?order=...
@@ -202,9 +205,7 @@ struct NodeReadOptions {
 NodeReadOptions parse_read_options(const Call& call) {
     Parameters parameters(call.request);
     NodeReadOptions wanted{.path = znode_path(call)};
-    const auto format = format_of(parameters.text("format").value_or("auto"));
-    if (!format) throw BadRequest{"the parameter format must be auto, text, json, hex or base64"};
-    wanted.format = *format;
+    wanted.format = format_parameter(parameters);
     wanted.data_max =
         static_cast<std::size_t>(parameters.number("data_max", 0, kDataShownMax).value_or(kDataShownDefault));
     wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
@@ -302,6 +303,45 @@ asio::awaitable<core::WalkAnswer> TreeReader::walk(core::WalkQuery query) const 
     co_return std::get<core::WalkAnswer>(std::move(answer));
 }
 
+SnapshotReader::SnapshotReader(const TreeReader& reader, std::string root, wire::Scope scope) : reader_(reader) {
+    static std::atomic<std::int64_t> id_last{0};
+    query_.root = std::move(root);
+    query_.request = {wire::SubtreeRequest::Action::kFirstPage, ++id_last, scope};
+    query_.bytes_max = kSnapshotPageBytes;
+}
+
+SnapshotReader::~SnapshotReader() {
+    if (!is_open_) return;
+    query_.request.action = wire::SubtreeRequest::Action::kClose;
+    reader_.queries_.ask([caller = reader_.caller_, query = query_](server::CommandContext& context) {
+        context.look_up(caller, query, true, [](const core::TreeAnswer&) {});
+    });
+}
+
+asio::awaitable<core::SubtreeAnswer> SnapshotReader::next_page(http::Reservation& memory) {
+    using enum wire::BatchStatus;
+    constexpr std::size_t kCopies = 4;  // as entries, and as JSON with two hex digits for a byte
+    core::SubtreeAnswer page;
+    // Only the root can exceed what is reserved. If that has to wait for memory, the snapshot begins again.
+    for (auto bytes = query_.bytes_max; bytes != 0;) {
+        page = {};
+        co_await memory.reserve(kCopies * bytes);
+        is_open_ = true;
+        auto lookup = reader_.look_up(query_);
+        auto answer = co_await std::move(lookup);
+        page = std::get<core::SubtreeAnswer>(std::move(answer));
+        const bool is_first = query_.request.action == wire::SubtreeRequest::Action::kFirstPage;
+        bytes = is_first && !memory.try_reserve(kCopies * page.entries.size()) ? page.entries.size() : 0;
+    }
+    if (page.error != wire::ErrorCode::kOk) throw RequestFailed{error_reply(page.error, query_.root)};
+    is_open_ = page.head.status == kMore;
+    if (page.head.status == kNoAuth) throw RequestFailed{error_reply(wire::ErrorCode::kNoAuth, query_.root)};
+    if (page.head.status == kInterrupted) throw RequestFailed{error_reply(wire::ErrorCode::kThrottledOp, query_.root)};
+    query_.request.action = wire::SubtreeRequest::Action::kNextPage;
+    query_.bytes_max = std::max(kSnapshotPageBytes, page.bytes_wanted);
+    co_return page;
+}
+
 std::size_t json_bytes(const core::NodeView& node, std::size_t data_max) {
     constexpr std::size_t kEntryBytes = 128;
     auto bytes = node.path.size() + std::min(node.data.size(), data_max);
@@ -311,6 +351,12 @@ std::size_t json_bytes(const core::NodeView& node, std::size_t data_max) {
 
 std::string znode_path(const Call& call) { return call.rest.empty() ? "/" : call.rest; }
 
+Format format_parameter(Parameters& parameters) {
+    const auto format = format_of(parameters.text("format").value_or("auto"));
+    if (!format) throw BadRequest{"the parameter format must be auto, text, json, hex or base64"};
+    return *format;
+}
+
 std::string decode_cursor(std::string_view shown) {
     auto cursor = bytes_of(shown, Format::kHex);
     if (!cursor) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
@@ -319,10 +365,16 @@ std::string decode_cursor(std::string_view shown) {
 
 void add_tree_routes(Router& router, Services& services) {
     const auto read = [&services](Call call) { return get_tree(services, std::move(call)); };
+    const auto poll = [of_node = long_poll(services, WaitsFor::kDataAndChildren, read),
+                       of_subtree = long_poll(services, WaitsFor::kSubtree, read)](Call call) {
+        Parameters parameters(call.request);
+        const bool deep = parameters.flag("recursive") || parameters.flag("size") || parameters.text("search");
+        return (deep ? of_subtree : of_node)(std::move(call));
+    };
     router.add(reading_state({.method = "GET",
                               .pattern = "/api/v1/tree*",
                               .needs = kReadsNodes,
-                              .handler = long_poll(services, WaitsFor::kDataAndChildren, read),
+                              .handler = poll,
                               .takes_conditions = true}));
 }
 

@@ -5,6 +5,7 @@
 // Threads   Used on the admin thread only.
 #pragma once
 
+#include "admin/body.hpp"
 #include "admin/node_json.hpp"
 #include "admin/router.hpp"
 #include "admin/services.hpp"
@@ -33,12 +34,32 @@ public:
     [[nodiscard]] boost::asio::awaitable<core::WalkAnswer> walk(core::WalkQuery query) const;
 
 private:
+    friend class SnapshotReader;
     [[nodiscard]] boost::asio::awaitable<core::TreeAnswer> look_up(core::TreeQuery query) const;
 
     server::Queries& queries_;
     Caller caller_;
     http::Exchange* exchange_;
     mutable bool begun_ = false;
+};
+
+inline constexpr const char* kPositionHeader = "X-Zabd-Position";
+
+/// Reads a subtree as of one position (wire/feed.hpp). The core keeps an unfinished snapshot as long as this exists.
+class SnapshotReader {
+public:
+    SnapshotReader(const TreeReader& reader, std::string root, wire::Scope scope);
+    ~SnapshotReader();
+    SnapshotReader(const SnapshotReader&) = delete;
+    SnapshotReader& operator=(const SnapshotReader&) = delete;
+
+    /// Its status is kMore or kComplete, and `memory` has room for it as JSON. Throws RequestFailed and NoMemory.
+    [[nodiscard]] boost::asio::awaitable<core::SubtreeAnswer> next_page(http::Reservation& memory);
+
+private:
+    TreeReader reader_;
+    core::SubtreeQuery query_;
+    bool is_open_ = false;
 };
 
 inline constexpr std::size_t kSliceBytes = 256 << 10;  // memory for a slice of typical nodes
@@ -63,6 +84,9 @@ std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read&
 
 /// The node's path from the URL; "" and "/" are the root. The core checks whether it is valid.
 [[nodiscard]] std::string znode_path(const Call& call);
+
+/// Reads the parameter format. Throws BadRequest.
+[[nodiscard]] Format format_parameter(Parameters& parameters);
 
 /// A walk's cursor from the `next` of an ItemPage; "" is the start. Throws BadRequest.
 [[nodiscard]] std::string decode_cursor(std::string_view shown);

@@ -42,12 +42,11 @@ protected:
     ~QueryContext() = default;
 };
 
-/// What a query may do besides, if it asks for this type. The first five have taken effect when they return.
+/// What a query may do besides, if it asks for this type. The first four have taken effect when they return.
 class CommandContext : public QueryContext {
 public:
     virtual void step_down() = 0;
     virtual void rotate_key(const core::RotateKey& key) = 0;
-    virtual void set_shared_watch(const core::SetSharedWatch& watch) = 0;
     /// Passes all changes on to the checkpoint.
     virtual void flush_images() = 0;
     /// As the four-letter words srst and crst do.

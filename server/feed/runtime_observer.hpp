@@ -31,7 +31,6 @@ public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
     /// This server has joined a quorum, or lost it. At first it has none.
     virtual void on_quorum(bool has_quorum) = 0;
-    virtual void on_shared_watch(core::SharedWatchFired fired) = 0;
     virtual void on_audited(std::span<const core::Audited> records) = 0;
     /// How full the queue of audit records is: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;

@@ -66,10 +66,11 @@ def test_a_limited_reader_waits_until_the_token_removes_its_rule(server):
 
 
 def test_an_export_that_cannot_go_on_breaks_off(server):
-    assert put(server, "/a", ANN, bytes(100_000)) == 201
+    assert put(server, "/a", ANN, bytes(100_000)) == put(server, "/a/b", ANN) == 201
     limit(server, f"bytes=1 for address {harness.HOST}")
     with server.stream("/api/v1/tree/a?recursive=true&data=true") as export:
-        assert server.http("DELETE", "/api/v1/tree/a?version=0", source=ANN).status == 200
+        closed = {"acl": [{"scheme": "ip", "id": ANN, "perms": "cdrwa"}], "version": -1}
+        assert server.http("PUT", "/api/v1/acl/a/b", body=closed, source=ANN).status == 200
         assert server.http("DELETE", "/api/v1/limits/test").status == 200
         with pytest.raises(http.client.IncompleteRead):
             export.read()

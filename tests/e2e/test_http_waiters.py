@@ -23,7 +23,8 @@ def resident_bytes(server):
     return 1024 * int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{server.pid}/status").read_text())[1])
 
 
-@pytest.mark.parametrize("path", ["raw/flag?after=absent&wait_ms=600000", "events?path=/flag&server=false"])
+@pytest.mark.parametrize("path", ["raw/flag?after=absent&wait_ms=600000", "events?path=/flag&server=false",
+                                  "changes/flag?after=0x0&wait_ms=600000"])
 def test_ten_thousand_hear_of_one_write(server, path):
     if allow_all_open_files() < 20_000:
         pytest.skip("needs 20,000 open files")

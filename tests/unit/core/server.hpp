@@ -142,7 +142,6 @@ public:
     [[nodiscard]] const std::vector<TreeAnswer>& lookups() const { return lookups_; }
     /// Whether each ReadBarrier that has ended has passed.
     [[nodiscard]] const std::vector<bool>& barriers() const { return barriers_; }
-    [[nodiscard]] std::vector<SharedWatchFired> take_shared_events() { return std::exchange(shared_events_, {}); }
 
     struct Session {
         ConnectionId connection{};
@@ -343,7 +342,6 @@ private:
     void execute(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
     void execute(LookupAnswered& done, const std::string&) { lookups_.push_back(*done.answer); }
     void execute(ReadBarrierEnded& ended, const std::string&) { barriers_.push_back(ended.passed); }
-    void execute(SharedWatchFired& fired, const std::string&) { shared_events_.push_back(fired); }
     void execute(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
     void execute(SendToClient& send, const std::string& bytes) {
         unreported_[send.connection] += send.size;
@@ -421,7 +419,6 @@ private:
     std::vector<LimitHit> hits_;
     std::vector<TreeAnswer> lookups_;
     std::vector<bool> barriers_;
-    std::vector<SharedWatchFired> shared_events_;
     std::uint64_t connections_ = 0;
     std::vector<wire::Id> local_identities_;
     std::vector<AppendToLog> log_;

@@ -1,20 +1,15 @@
-// One request's wait for a change of a node: a long poll, or a request for a lock, which names no node and
-// wakes its exchange itself.
+// One request's wait for whatever wakes its exchange: a feed (follower.hpp), or its turn at a lock.
 //
-// Use       Look at the node with a query. While it is not as wanted, call next() and look again. A request that
-//           never calls it takes no permit and sets no watch.
+// Use       While things are not as wanted, call next() and look again. A request that never waits takes no permit.
 // Errors    If this member loses its quorum and does not soon join another, next() throws RequestFailed.
 // Threads   Used on the admin thread only.
 #pragma once
 
 #include "admin/services.hpp"
-#include "admin/waiting/node_watches.hpp"
 #include "admin/waiting/wait_list.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <utility>
 
 namespace zabd::admin {
 
@@ -23,10 +18,9 @@ namespace zabd::admin {
 inline constexpr std::int64_t kWaitMsDefault = 25'000;
 inline constexpr std::int64_t kWaitMsMax = 3'600'000;
 
-enum class WaitsFor : std::uint8_t { kData, kDataAndChildren };
-
-class NodeWait {
+class Wait {
 public:
+    using Deadline = http::Exchange::Clock::time_point;
     enum class Outcome : std::uint8_t {
         kLookAgain,
         kOver,         // the deadline has passed, or the caller has disconnected
@@ -35,25 +29,34 @@ public:
     };
 
     /// The references must outlive the object.
-    NodeWait(Services& services, const http::Request& request, http::Capacity::Use use)
+    Wait(Services& services, const http::Request& request, http::Capacity::Use use)
         : services_(services), request_(request), use_(use) {}
 
-    /// Call it before the first next().
-    void watch(std::string path, WaitsFor watched);
-    [[nodiscard]] boost::asio::awaitable<Outcome> next(http::Exchange::Clock::time_point deadline);
+    /// Takes the permit, unless it has it. False: too many requests wait.
+    [[nodiscard]] bool admit();
+    [[nodiscard]] boost::asio::awaitable<Outcome> next(Deadline deadline);
+    /// Whether next() would return kOver or kInterrupted.
+    [[nodiscard]] bool is_over(Deadline deadline) const;
 
 private:
-    void subscribe();
-
     Services& services_;
     const http::Request& request_;
     http::Capacity::Use use_;
-    std::optional<std::string> path_;
-    WaitsFor watched_ = WaitsFor::kData;
-    bool subscribed_ = false;
     http::Permit permit_;
     WaitList::Entry role_entry_;
-    NodeWatches::Subscription subscription_;
+};
+
+/// The token of a request that may outlast it.
+class CallerToken {
+public:
+    /// `admin` must outlive the object.
+    CallerToken(const config::AdminConfig& admin, const http::Request& request);
+    /// False for a caller without a token.
+    [[nodiscard]] bool is_revoked() const;
+
+private:
+    const config::AdminConfig& admin_;
+    std::string token_;
 };
 
 [[nodiscard]] http::Response too_many_waiting_reply(const http::Capacity& capacity,
