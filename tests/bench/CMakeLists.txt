@@ -14,6 +14,7 @@ endfunction()
 zabd_bench_program(zabd-bench main.cpp)
 zabd_bench_program(zabd-bench-echo echo.cpp)
 zabd_bench_program(zabd-bench-disk disk.cpp)
+zabd_bench_program(zabd-bench-follow follow.cpp)
 
 # The usual stage counts with these two what the recipes cost.
 foreach(driver simple asio)

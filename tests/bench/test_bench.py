@@ -1,6 +1,7 @@
 """That the benchmark's programs work: a short run each, on zabd and the echo server; figures do not matter."""
 
 import os
+import pathlib
 import subprocess
 import sys
 
@@ -11,6 +12,7 @@ import contestants
 import degraded
 import degraded_stage
 import earlier
+import follow
 import neighbour_rows
 import neighbour_stage
 import neighbours
@@ -49,6 +51,13 @@ def test_a_workload_runs_without_errors(programs, zabd, workload):
     assert run["operations"] > 0
     assert 0 < run["p50_us"] <= run["p99_us"] <= run["p999_us"] <= run["max_us"]
     assert run["server_cpu_seconds"] > 0
+
+
+@pytest.mark.parametrize("protocol", ["zabd", "http"])
+def test_followers_get_every_value(programs, protocol, monkeypatch):
+    monkeypatch.setenv("ZABD_BINARY", str(programs.zabd))
+    report = follow.measure(pathlib.Path(os.environ["ZABD_BUILD"]), protocol, 3, 10_000, 0.2)
+    assert all(part["writes"] > 0 and 0 < part["p50_ms"] <= part["p99_ms"] for part in report.values())
 
 
 @pytest.mark.parametrize("client", [client for client in recipe_rows.RECIPES_OF if client != "etcd"])
