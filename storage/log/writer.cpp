@@ -144,6 +144,7 @@ std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
 void LogWriter::finish_segment_job(SegmentJobResult result, Instant now) {
     if (result.built) {
         segments_->adopt(std::move(*result.built));
+        if (segments_->reach_bytes() != 0) release_due_ = true;  // the log may have outgrown the reach's bytes
         next_requested_ = false;
         retry_at_.reset();
     }

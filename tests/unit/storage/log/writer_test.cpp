@@ -188,6 +188,22 @@ TEST_CASE("a record longer than a segment gets one", "[storage][log]") {
     CHECK(log.writer->progress().zxid_durable == log.last_added());
 }
 
+TEST_CASE("between two checkpoints, the log for feeds gives way to new segments", "[storage][log]") {
+    Written log;
+    const auto write_segments = [&](std::uint64_t count) {
+        for (auto left = count * (log.segment_bytes / kBlockBytes - 1); left != 0; --left) {
+            log.add();
+            log.work();
+        }
+    };
+    log.writer->set_reach({Zxid{}, 20 * log.segment_bytes});
+    write_segments(20);
+    log.writer->release_through(log.last_added());
+    write_segments(15);
+    CHECK(log.files.paths().size() >= 20);
+    CHECK(log.files.paths().size() <= 24);
+}
+
 TEST_CASE("S-13: released segments are recycled", "[storage][log]") {
     Written log;
     std::size_t files_max = 0;
