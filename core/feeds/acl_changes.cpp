@@ -69,8 +69,9 @@ AclChanges::Verdict AclChanges::judge_one(const Question& question, std::string_
     const auto zxid = question.zxid;
     const bool may_be_same = node && node->czxid <= zxid;
     if (!(may_be_same && node->aversion() == 0) && entry_of(path).set_at >= zxid) return Verdict::kDoubt;
-    if (may_be_same && !may_read(question, *node)) return Verdict::kHidden;
-    if (may_be_same && (node->czxid < zxid || !question.deletes)) return Verdict::kReadable;
+    const bool is_same = may_be_same && (node->czxid < zxid || !question.deletes);
+    if (may_be_same && !may_read(question, *node)) return is_same ? Verdict::kHidden : Verdict::kDoubt;
+    if (is_same) return Verdict::kReadable;
     const auto& entry = entry_of(path);
     if (zxid <= std::max(deletions_known_after_, entry.mixed_until)) return Verdict::kDoubt;
     // If this list forbids it, it may still be that of another node.

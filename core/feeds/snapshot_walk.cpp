@@ -4,6 +4,7 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace zabd::core {
@@ -28,6 +29,20 @@ void append_name(std::string& path, std::string_view name) {
     path.append(path == znode::kRootPath ? "" : "/").append(name);
 }
 
+/// Whether the caller may still read the nodes that the walk is below, as far as they exist.
+bool permits_all(const SnapshotWalk::Page& page, std::string_view path, const auto& levels) {
+    const auto& state = page.core.machine().state();
+    if (!state.tree.find(path)) path = state.tree.existing_ancestor(path);
+    if (path.empty()) path = znode::kRootPath;
+    const auto* node = state.tree.find(path);
+    for (const auto& level : levels | std::views::reverse) {
+        if (level.path_size > path.size()) continue;
+        if (node->id == level.id && !permits(page, acl_of(*node, state))) return false;
+        if (node->parent != znode::kNoSlot) node = &state.tree.at(node->parent);
+    }
+    return true;
+}
+
 }  // namespace
 
 auto SnapshotWalk::comes_later() const {
@@ -39,6 +54,8 @@ auto SnapshotWalk::comes_later() const {
 BatchStatus SnapshotWalk::write(const Page& page) {
     const auto& state = page.core.machine().state();
     const auto begin = page.entries.size();
+    if (!levels_.empty() && !permits_all(page, std::string_view(path_).substr(0, levels_.back().path_size), levels_))
+        return BatchStatus::kInterrupted;
     if (const auto* root = std::exchange(begun_, true) ? nullptr : state.tree.find(root_)) {
         ZABD_ASSERT(position_.zxid == page.core.zxid_applied());
         if (!permits(page, acl_of(*root, state)) || !visit(page, nullptr, root->id)) return BatchStatus::kNoAuth;
