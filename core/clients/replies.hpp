@@ -101,6 +101,7 @@ public:
     void send_unasked(Client& client, std::size_t begin, Outputs& out) {
         if (client.due_feeds.empty()) core_.work.add(Work::kSocket);
         send(client, begin, out);
+        static_cast<void>(poll_feed_space(client, out));  // so that the next one need not wait for the answer
     }
     /// A reply without a body.
     void send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
@@ -125,6 +126,12 @@ public:
     /// The same. False: SentToClient comes when the socket has taken more.
     [[nodiscard]] bool poll_buffer_space(Client& client, Outputs& out) const {
         return client.unsent.bytes_ <= buffer_bytes_max() / 2 || await_buffer_space(client, out);
+    }
+    /// The same for a small part of the buffer. Feeds use no more, so that replies and pings do not wait for them.
+    [[nodiscard]] bool poll_feed_space(Client& client, Outputs& out) const {
+        const auto bytes_max = buffer_bytes_max() / 8;
+        if (client.unsent.bytes_ > bytes_max / 2) static_cast<void>(await_buffer_space(client, out));
+        return client.unsent.bytes_ <= bytes_max;
     }
     static void note_sent(Client& client, std::size_t bytes);
     [[nodiscard]] SendBuffers& buffers() { return buffers_; }

@@ -107,7 +107,7 @@ void Feeds::make_due(Feed& feed) {
     feed.state = Feed::State::kDue;
     auto& client = parts_.connections.at(feed.key.first);
     client.due_feeds.push_back(std::int64_t{feed.key.second});
-    parts_.scheduler.wake(client);
+    parts_.give_turn(client);
 }
 
 void Feeds::end(Feed& feed, BatchStatus status) {
@@ -164,7 +164,7 @@ Feeds::Served Feeds::serve(Feed& feed, Client& client, std::string& bytes, Outpu
 
 bool Feeds::send_next(Client& client, Outputs& out) {
     ZABD_ASSERT(!client.unsent.has_events());
-    if (client.phase == Client::Phase::kClosing || !parts_.replies.poll_buffer_space(client, out)) return false;
+    if (client.phase == Client::Phase::kClosing || !parts_.replies.poll_feed_space(client, out)) return false;
     auto* feed = take_due(client);
     if (!feed) return false;
     wire::ReplyWriter writer(out.bytes);

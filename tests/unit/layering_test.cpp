@@ -183,13 +183,28 @@ const std::map<std::string, Folder> kFolders{
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
 const std::set<std::string> kSubjectDirectories{
-    "core/clients",        "core/ensemble",         "core/feeds",
-    "core/inspect",        "core/membership",       "admin/audit",
-    "admin/auth",          "config/checks",         "admin/commands",
-    "admin/metrics",       "admin/locks",           "admin/owned",
-    "admin/page",          "admin/waiting",         "programs/zabctl/commands",
-    "programs/zabctl/job", "programs/zabctl/shell", "zab/election",
-    "zab/leader",          "zab/learner",           "recipes/subtree",
+    "core/clients",
+    "core/ensemble",
+    "core/feeds",
+    "core/inspect",
+    "core/membership",
+    "admin/audit",
+    "admin/auth",
+    "config/checks",
+    "admin/commands",
+    "admin/metrics",
+    "admin/locks",
+    "admin/owned",
+    "admin/page",
+    "admin/waiting",
+    "programs/zabctl/commands",
+    "programs/zabctl/job",
+    "programs/zabctl/shell",
+    "programs/zabctl/watch",
+    "zab/election",
+    "zab/leader",
+    "zab/learner",
+    "recipes/subtree",
 };
 
 const std::set<std::string> kStandardNotForPure{

@@ -85,7 +85,7 @@ TEST_CASE("the position of a quiet feed advances with the log, and only then", "
     CHECK(scene.hear(scene.stranger).batches == 0);
 }
 
-TEST_CASE("the oldest position that the log keeps gets the delete after it, and the one before is too old",
+TEST_CASE("Z-91: the oldest position that the log keeps gets the delete after it, and the one before is too old",
           "[core][feeds]") {
     Server server(GENERATE(default_options(), reading_from_disk()));
     Scene scene(server);
@@ -129,7 +129,8 @@ TEST_CASE("a slow reader falls behind, is paused by its window, and misses nothi
         written.push_back("=" + value);
     }
     auto heard = scene.hear(scene.stranger);
-    CHECK(heard.lines.size() <= 5);
+    CHECK(heard.lines.size() == 1);
+    CHECK(server.data_of(scene.stranger, "/app") == written.back().substr(1));
     server.set_reads(scene.stranger, true);
     auto lines = heard.lines;
     int pauses = 0;
@@ -185,7 +186,7 @@ TEST_CASE("of a closed node a stranger hears only the name, and nothing below it
           Lines{"+/closed=secret", "/closed=secret 2", "+/closed/open=1", "-/closed/open", "-/closed"});
 }
 
-TEST_CASE("no value crosses a change of its ACL, in either direction", "[core][feeds]") {
+TEST_CASE("Z-92: no value crosses a change of its ACL, in either direction", "[core][feeds]") {
     const bool opens = GENERATE(true, false);
     const bool deleted = GENERATE(true, false);
     Server server;
@@ -197,6 +198,21 @@ TEST_CASE("no value crosses a change of its ACL, in either direction", "[core][f
     scene.set_acl("/app/a", opens ? kOpen : kClosed);
     if (deleted) scene.remove("/app/a");
     CHECK(scene.hear_after(begin).lines == (deleted ? Lines{"?/a", "?/a", "-/a"} : Lines{"?/a", "?/a"}));
+}
+
+TEST_CASE("a multi that replaces an open node by a closed one hides no change silently", "[core][feeds]") {
+    Server server;
+    Scene scene(server);
+    for (const auto* path : {"/app", "/app/a", "/app/a/b"}) scene.create(path);
+    const auto before = scene.now();
+    auto frame = wire::encoded(wire::RequestHeader{1, OpCode::kMulti});
+    for (const auto* path : {"/app/a/b", "/app/a"})
+        frame +=
+            wire::encoded(wire::MultiHeader{.op = OpCode::kDelete}) + wire::encoded(wire::VersionedRequest{path, -1});
+    frame += wire::encoded(wire::MultiHeader{.op = OpCode::kCreate}) +
+             wire::encoded(wire::CreateRequest{"/app/a", "", kClosed, {}});
+    server.send(scene.owner.connection, frame + wire::encoded(wire::kMultiEnd));
+    CHECK(scene.hear_after(before).lines == Lines{"?/a", "-/a", "+/a hidden"});
 }
 
 TEST_CASE("after a restart, the log shows which ACLs were set, but not those of deleted nodes", "[core][feeds]") {

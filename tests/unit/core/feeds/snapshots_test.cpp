@@ -97,7 +97,7 @@ private:
     std::mt19937 random_;
 };
 
-TEST_CASE("snapshots that are read slowly under writes equal those that are read at once", "[core][snapshots]") {
+TEST_CASE("Z-93: snapshots that are read slowly under writes equal those that are read at once", "[core][snapshots]") {
     const auto seed = GENERATE(range(0U, 6U));
     CAPTURE(seed);
     Server server(with_pages_of(300));
@@ -144,6 +144,19 @@ TEST_CASE("a snapshot shows no value that was closed at its position, or is clos
     scene.set_acl("/app/a", opens ? kOpen : kClosed);
     CHECK(reading.finish() == (opens ? BatchStatus::kComplete : BatchStatus::kInterrupted));
     CHECK(reading.lines == (opens ? Lines{"=", "/a hidden"} : Lines{"="}));
+}
+
+TEST_CASE("a snapshot shows nothing below a node that is closed after its page", "[core][snapshots]") {
+    const auto* closed = GENERATE("/app", "/app/a");
+    Server server(with_pages_of(1));
+    Scene scene(server);
+    for (const auto* path : {"/app", "/app/a", "/app/a/secret"}) scene.create(path);
+    Reading reading{scene};
+    while (reading.lines.size() < 2) REQUIRE(reading.next_page() == BatchStatus::kMore);
+    scene.set_acl(closed, kClosed);
+    if (GENERATE(false, true)) scene.remove("/app/a/secret");
+    CHECK(reading.finish() == BatchStatus::kInterrupted);
+    CHECK(reading.lines == Lines{"=", "/a="});
 }
 
 TEST_CASE("a snapshot that cannot be kept is interrupted", "[core][snapshots]") {
