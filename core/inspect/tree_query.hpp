@@ -58,7 +58,6 @@ struct WalkQuery {
     std::size_t nodes_max = 256;  // nodes to look at; at least 1
     std::size_t bytes_max = 256 << 10;  // of paths, data and ACLs in the answer; a single node may exceed it
     bool with_data = false;
-    bool with_acl = false;
 };
 struct WalkAnswer {
     /// kNoNode and kNoAuth: of `below`. kBadArguments: the path or the cursor is invalid, or a leader's snapshot has

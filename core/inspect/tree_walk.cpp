@@ -227,7 +227,7 @@ NodeAnswer find_node(const WalkContext& context, std::string_view path) {
 WalkAnswer walk(const WalkContext& context, const WalkQuery& query) {
     std::vector<NodeView> nodes;
     auto answer = walk(context, query, [&](const Node& node) {
-        return nodes.emplace_back(view_of(context, node, query.with_data, query.with_acl)).bytes();
+        return nodes.emplace_back(view_of(context, node, query.with_data, false)).bytes();
     });
     answer.nodes = std::move(nodes);
     return answer;

@@ -132,13 +132,12 @@ TEST_CASE("what may not be read is not walked into, and nothing is told of it", 
     REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
     REQUIRE(server.create(session, "/open") == ErrorCode::kOk);
 
-    const auto anybody =
-        server.core().inspect().walk({.below = "/", .deep = true, .with_data = true, .with_acl = true}, kAnybody);
+    const auto anybody = server.core().inspect().walk({.below = "/", .deep = true, .with_data = true}, kAnybody);
     const auto node = std::ranges::find(anybody.nodes, "/closed", &NodeView::path);
     REQUIRE(node != anybody.nodes.end());
     CHECK_FALSE(node->readable);
     CHECK(node->data.null());
-    CHECK(node->acl.empty());
+    CHECK(server.core().inspect().node("/closed", kAnybody).node.acl.empty());
     CHECK(node->stat.data_length == 0);
     CHECK(server.core().inspect().node("/closed", kAnybody).error == ErrorCode::kNoAuth);
     CHECK(server.core().inspect().walk({.below = "/closed"}, kAnybody).error == ErrorCode::kNoAuth);
