@@ -17,6 +17,7 @@ struct Counters {
     std::uint64_t events = 0;             // watch events
     std::uint64_t bytes_sent = 0;
     std::uint64_t bytes_received = 0;
+    std::uint64_t identities = 0;  // calls of add_auth
 };
 
 /// A counter that one thread at a time increments and any thread may read.

@@ -3,7 +3,9 @@
 #include "base/assert.hpp"
 #include "client/error.hpp"
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 
 namespace zabd::client {
 namespace {
@@ -21,6 +23,12 @@ EventRouter::Removals EventRouter::drop(EventSink& sink) {
 void EventRouter::arm_feed(const Arming& arming, std::int64_t id) {
     const auto sink = arming.sink.lock();
     if (listens(sink.get()) && feed_ids_.emplace(sink.get(), id).second) feeds_[id] = sink.get();
+}
+
+void EventRouter::send_to_feeds(const Event& event) const {
+    std::vector<EventSink*> sinks;
+    std::ranges::copy_if(sinks_, std::back_inserter(sinks), [&](auto* sink) { return feed_ids_.contains(sink); });
+    send(sinks, event);
 }
 
 void EventRouter::send_batch(std::string_view batch) const {

@@ -56,6 +56,7 @@ public:
     void send_event(EventType type, std::string_view path, Zxid zxid);
     /// `batch` begins with the id of its feed.
     void send_batch(std::string_view batch) const;
+    void send_to_feeds(const Event& event) const;
 
 private:
     void send(const std::vector<EventSink*>& sinks, const Event& event) const;

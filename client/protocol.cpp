@@ -68,7 +68,8 @@ Counters Protocol::counters() const {
             .requests_repeated = repeated_.get(),
             .events = events_.get(),
             .bytes_sent = bytes_sent_.get(),
-            .bytes_received = bytes_received_.get()};
+            .bytes_received = bytes_received_.get(),
+            .identities = identities_added_.get()};
 }
 
 // --- requests --------------------------------------------------------------------------------------------------------
@@ -94,6 +95,8 @@ Protocol::Number Protocol::submit(Request request, std::unique_ptr<Call> call, I
     if (established()) queue_.add_unmatched(request.frame);
     const auto number = queue_.new_number();
     identities_.add(number, std::move(request.frame), std::move(call), deadline);
+    identities_added_.add();
+    router_.send_to_feeds({.type = kIdentityAdded});
     return number;
 }
 

@@ -156,7 +156,7 @@ private:
     AddedIdentities identities_;
     Instant first_deadline_ = Instant::max();  // no request and no identity has an earlier deadline
 
-    Count sessions_lost_, requests_, answers_, repeated_, events_, bytes_sent_, bytes_received_;
+    Count sessions_lost_, requests_, answers_, repeated_, events_, bytes_sent_, bytes_received_, identities_added_;
 };
 
 }  // namespace zabd::client

@@ -141,6 +141,7 @@ inline constexpr EventType kLockGranted{101};
 inline constexpr EventType kPlaceChanged{102};
 /// The same for Handle::subtree().
 inline constexpr EventType kFeedBatch{103};
+inline constexpr EventType kIdentityAdded{104};
 
 struct Event {
     EventType type = EventType::kState;

@@ -60,6 +60,7 @@ asio::awaitable<Changes> Feed::next() {
         const auto [error, event] = co_await watch_.next(as_value);
         throw_if(error, path_);
         if (event.type == client::kFeedBatch) co_return handle_batch(event.batch);
+        if (event.type == client::kIdentityAdded) refresh();
         asked_ = event.state == client::State::kConnected;
     }
     co_return Changes{.position = position_};

@@ -56,7 +56,8 @@ public:
     Feed& operator=(const Feed&) = delete;
     ~Feed();
 
-    /// Returns with each batch. One comes when the feed has caught up, and every few seconds if only the position moves.
+    /// Returns with each batch. One comes when the feed has caught up, after add_auth, and every few seconds if only the
+    /// position moves.
     boost::asio::awaitable<Changes> next();
     /// Makes a batch come soon that is kCurrent, with a position of at least the client's last_zxid().
     void refresh();

@@ -50,6 +50,8 @@ private:
     Zxid reached_;
     Deadline stale_at_ = kNever;   // unless the feed catches up before
     std::uint64_t loaded_on_ = 0;  // Standing::connection
+    std::uint64_t loaded_as_ = 0;  // Counters::identities
+    bool hides_nodes_ = false;     // which another identity may show
     std::optional<Deadline> load_began_;
     Deadline load_ended_;  // before load_began_ if it has failed
     Backoff backoff_{kLoadPauseMax};
@@ -90,6 +92,8 @@ asio::awaitable<void> TreeByFeed::load() {
     const auto& client = copy_.client();
     const bool strict = copy_.options().strict;
     auto zxid = client.last_zxid();
+    loaded_as_ = client.counters().identities;
+    hides_nodes_ = false;
     TreeMirror mirror;
     try {
         subtree::Snapshot snapshot(client, copy_.root(), scope_);
@@ -98,6 +102,7 @@ asio::awaitable<void> TreeByFeed::load() {
             copy_.check();
             if (!node) break;
             if (!node->readable && strict) fail(Errc::kNoAuth, node->path);
+            hides_nodes_ = hides_nodes_ || !node->readable;
             if (node->readable) mirror.add(std::move(node->path), {std::move(node->data).value_or(""), node->stat});
             copy_.check_limits(mirror);
         }
@@ -114,11 +119,13 @@ asio::awaitable<void> TreeByFeed::load() {
 }
 
 bool TreeByFeed::apply(std::vector<Change> changes) {
+    const bool hides = std::ranges::count(changes, ChangeType::kCreatedUnreadable, &Change::type) != 0;
+    hides_nodes_ = hides_nodes_ || hides;
+    if (hides_nodes_ && copy_.client().counters().identities != loaded_as_) return false;
     if (changes.empty()) return true;
     if (!copy_.mirror().fits(copy_.root(), changes)) return false;
     // A new snapshot fails, unless that node is gone by then.
-    if (copy_.options().strict && std::ranges::count(changes, ChangeType::kCreatedUnreadable, &Change::type) != 0)
-        return false;
+    if (copy_.options().strict && hides) return false;
     copy_.update([&](TreeMirror& mirror) { return mirror.apply(std::move(changes)); });
     return true;
 }

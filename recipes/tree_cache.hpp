@@ -15,7 +15,7 @@
 //           place: look at the copy again.
 // Errors    After retryable errors the cache retries with exponential backoff. Any other error stops it, and ready()
 //           and next() throw that error. Nodes that this client has no permission to read are missing in the copy,
-//           with all below them. Add identities before the cache is made.
+//           with all below them. With ZooKeeper or zabd 0.6, add identities before the cache is made.
 // Use       It works in the background on the client's executor, from its construction until close() or its
 //           destruction. If it outlives the client, it stops with kClosed.
 // Threads   the client's executor. Any thread may call fresh(), copy_of(), children(), failure() and throw_if_stopped().

@@ -361,7 +361,7 @@ TEST_CASE("a change below a node that was opened brings that node's subtree into
     });
 }
 
-TEST_CASE("a tree cache loads again when a change shows that its client may read more", "[tree_cache]") {
+TEST_CASE("a tree cache loads again when its client may read more", "[tree_cache]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto owner = co_await site.connect();
@@ -372,7 +372,8 @@ TEST_CASE("a tree cache loads again when a change shows that its client may read
         TreeCache cache(client, kTree);
         co_await expect_tree(client, cache);
         co_await client.add_auth("digest", "ann:secret");
-        co_await owner.set("/tree/private", "new");
+        const bool watches = co_await is_zookeeper(client);
+        if (watches) co_await owner.set("/tree/private", "new");
         co_await expect_tree(client, cache);
         CHECK(cache.size() == 2);
     });
