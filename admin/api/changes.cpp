@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -49,10 +50,64 @@ asio::awaitable<wire::Position> position_now(Services& services, const Call& cal
     co_return page.head.position;
 }
 
+/// A batch as JSON. Followers of one subtree mostly get the same batch one after the other, so the last small one is kept.
+class BatchTexts {
+public:
+    struct Batch {
+        std::string root;
+        Format format{};
+        HistoryId history{};
+        std::string entries;
+        bool operator==(const Batch&) const = default;
+    };
+    struct Transaction {
+        std::string position;
+        std::string json;
+    };
+
+    void for_each(Batch batch, const auto& visit) {
+        constexpr std::size_t kKeptBytesMax = 128 << 10;
+        if (batch.entries.empty()) return;
+        if (batch != batch_) {
+            transactions_ = transactions_of(batch);
+            batch_ = std::move(batch);
+        }
+        for (const auto& transaction : transactions_) visit(transaction.position, transaction.json);
+        if (batch_.entries.size() > kKeptBytesMax) static_cast<void>(std::exchange(*this, {}));
+    }
+
+private:
+    static std::vector<Transaction> transactions_of(const Batch& batch) {
+        std::vector<Transaction> transactions;
+        std::string changes;
+        wire::FeedChange first;
+        const auto finish = [&] {
+            if (changes.empty()) return;
+            const auto position = wire::position_text({batch.history, first.zxid});
+            transactions.push_back({position, transaction_text(first, position, std::exchange(changes, {}))});
+        };
+        const bool whole = wire::for_each_entry<wire::FeedChange>(batch.entries, [&](const wire::FeedChange& change) {
+            if (change.zxid != first.zxid) finish();
+            if (changes.empty()) first = change;
+            changes.append(changes.empty() ? "" : ",").append(change_text(batch.root, change, batch.format));
+        });
+        ZABD_ASSERT(whole);
+        finish();
+        return transactions;
+    }
+
+    Batch batch_;
+    std::vector<Transaction> transactions_;
+};
+
 class ChangeFeed {
 public:
-    ChangeFeed(Services& services, Call call, const FeedOptions& wanted)
-        : services_(services), call_(std::move(call)), root_(znode_path(call_)), wanted_(wanted) {
+    ChangeFeed(Services& services, std::shared_ptr<BatchTexts> texts, Call call, const FeedOptions& wanted)
+        : services_(services),
+          texts_(std::move(texts)),
+          call_(std::move(call)),
+          root_(znode_path(call_)),
+          wanted_(wanted) {
         follower_.move_to(*wanted.after, false);
     }
 
@@ -110,20 +165,8 @@ private:
 
     /// Passes the position and the JSON of each transaction in the batch.
     void take_transactions(const auto& visit) {
-        std::string changes;
-        wire::FeedChange first;
-        const auto finish = [&] {
-            if (changes.empty()) return;
-            const auto position = wire::position_text({follower_.position().history, first.zxid});
-            visit(position, transaction_text(first, position, std::exchange(changes, {})));
-        };
-        const auto batch = std::exchange(batch_, {});
-        batch.for_each([&](const wire::FeedChange& change) {
-            if (change.zxid != first.zxid) finish();
-            if (changes.empty()) first = change;
-            changes.append(changes.empty() ? "" : ",").append(change_text(root_, change, wanted_.format));
-        });
-        finish();
+        texts_->for_each({root_, wanted_.format, follower_.position().history, std::exchange(batch_, {}).entries},
+                         visit);
     }
 
     [[nodiscard]] std::string transaction_events() {
@@ -150,6 +193,7 @@ private:
     }
 
     Services& services_;
+    std::shared_ptr<BatchTexts> texts_;
     Call call_;
     std::string root_;
     FeedOptions wanted_;
@@ -159,13 +203,13 @@ private:
     FeedBatch batch_;
 };
 
-asio::awaitable<http::Response> get_changes(Services& services, Call call) {
+asio::awaitable<http::Response> get_changes(Services& services, std::shared_ptr<BatchTexts> texts, Call call) {
     auto wanted = parse_feed_options(call.request);
     const bool streams = call.request.header("accept").contains("text/event-stream");
     const auto deadline = streams || !wanted.after ? Clock::now() : Clock::now() + wanted.wait;
     if (!call.linearizable) co_await services.gate.confirm();  // or a member that lags would not know the position
     if (!wanted.after) wanted.after = co_await position_now(services, call);
-    const auto feed = std::make_shared<ChangeFeed>(services, std::move(call), wanted);
+    const auto feed = std::make_shared<ChangeFeed>(services, std::move(texts), std::move(call), wanted);
     if (streams && !feed->admit_stream()) co_return too_many_waiting_reply(services.capacity);
     co_await feed->read(deadline);
     if (!streams) co_return feed->poll_reply();
@@ -178,8 +222,8 @@ asio::awaitable<http::Response> get_changes(Services& services, Call call) {
 }  // namespace
 
 void add_change_routes(Router& router, Services& services) {
-    router.add(
-        reading_state({"GET", "/api/v1/changes*", kReadsNodes, std::bind_front(get_changes, std::ref(services))}));
+    router.add(reading_state({"GET", "/api/v1/changes*", kReadsNodes,
+                              std::bind_front(get_changes, std::ref(services), std::make_shared<BatchTexts>())}));
 }
 
 }  // namespace zabd::admin
