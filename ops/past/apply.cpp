@@ -29,6 +29,7 @@ std::optional<std::int64_t> sequence_number_in(std::string_view path) {
 class ApplyPlanner {
 public:
     ApplyPlanner(const subtree::DirectoryNodes& files, const ApplyOptions& options) : options_(options) {
+        plan_.matched_patterns = files.matched_patterns;
         for (const auto& file : files.nodes) {
             const auto& path = files_.emplace(file.path_below(options.root), &file).first->first;
             const auto name = znode::base_name(path);
@@ -58,13 +59,13 @@ public:
     }
 
 private:
-    [[nodiscard]] bool is_excluded(const std::string& path) const {
+    [[nodiscard]] bool is_excluded(const std::string& path) {
         if (files_.contains(path)) return false;
         if (znode::is_at_or_below(path, znode::kSystemPath)) return true;
         const auto& exclusions = options_.exclusions;
         for (auto part = path.substr(options_.root == "/" ? 0 : options_.root.size()); !part.empty();
              part.resize(part.rfind('/')))
-            if (exclusions.by_pattern(part) || exclusions.by_default(part) ||
+            if (exclusions.by_pattern(part, plan_.matched_patterns) || exclusions.by_default(part) ||
                 znode::base_name(part) == subtree::kDataFileName)
                 return true;
         return false;

@@ -24,12 +24,13 @@ struct ApplyOptions {
 };
 
 struct ApplyPlan {
-    UndoPlan writes;                     // deletes come last, so that a failure in between loses nothing
-    std::vector<UndoStep> checks;        // of the nodes that have a file or a directory, and are not written
-    std::size_t matched = 0;             // nodes below the root that have one
-    std::vector<std::string> surplus;    // without a file, so `deletes` deletes them
-    std::vector<std::string> in_use;     // without a file, but they stay. Only the topmost, and no ephemerals
-    std::vector<std::string> with_data;  // their directories state none
+    UndoPlan writes;                         // deletes come last, so that a failure in between loses nothing
+    std::vector<UndoStep> checks;            // of the nodes that have a file or a directory, and are not written
+    std::size_t matched = 0;                 // nodes below the root that have one
+    std::vector<std::string> surplus;        // without a file, so `deletes` deletes them
+    std::vector<std::string> in_use;         // without a file, but they stay. Only the topmost, and no ephemerals
+    std::vector<std::string> with_data;      // their directories state none
+    std::set<std::string> matched_patterns;  // of the exclusions, by a file or a node
     bool root_exists = false;
 };
 

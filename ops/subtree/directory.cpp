@@ -92,8 +92,8 @@ private:
         found_.nodes.push_back({.path = path, .data = "", .acl = {}, .lacks_data = true});
         ZABD_TRY(count(found_.nodes.back()));
         for (const auto& name : names) {
-            const auto child = path + "/" + name;
-            if (options_.exclusions.by_pattern(child)) continue;
+            const auto child = fmt::format("{}/{}", path, name);
+            if (options_.exclusions.by_pattern(child, found_.matched_patterns)) continue;
             if (options_.exclusions.by_default(child)) {
                 if (!name.starts_with(".git")) found_.skipped.push_back(child);
                 continue;
@@ -110,7 +110,7 @@ private:
 
     [[nodiscard]] Result<fs::path> link_target(const fs::path& link, const std::string& path) const {
         std::error_code error;
-        const auto target = fs::canonical(link, error);
+        auto target = fs::canonical(link, error);
         if (error) return refused(path, "is a link that leads nowhere: " + error.message());
         const auto way = target.lexically_relative(top_);
         const auto leaves = [](const fs::path& name) { return name == ".." || name == ".git"; };
@@ -143,14 +143,18 @@ private:
 
 }  // namespace
 
-bool Exclusions::by_pattern(const std::string& path) const {
+bool Exclusions::by_pattern(const std::string& path, std::set<std::string>& matched) const {
     const auto* name = path.c_str() + path.rfind('/') + 1;
-    return std::ranges::any_of(patterns, [&](std::string_view pattern) {
-        if (pattern.starts_with("./")) pattern.remove_prefix(1);
+    bool any = false;
+    for (const auto& given : patterns) {
+        const auto pattern = std::string_view(given).substr(given.starts_with("./") ? 1 : 0);
         const std::string bare(trimmed(pattern, "/"));
         const bool anchored = pattern.starts_with('/') || bare.contains('/');
-        return ::fnmatch(bare.c_str(), anchored ? path.c_str() + 1 : name, FNM_PATHNAME) == 0;
-    });
+        if (::fnmatch(bare.c_str(), anchored ? path.c_str() + 1 : name, FNM_PATHNAME) != 0) continue;
+        matched.insert(given);
+        any = true;
+    }
+    return any;
 }
 
 bool Exclusions::by_default(const std::string& path) const {

@@ -13,6 +13,7 @@
 #include "ops/subtree/export_reader.hpp"
 
 #include <filesystem>
+#include <set>
 
 namespace zabd::ops::subtree {
 
@@ -24,8 +25,9 @@ struct Exclusions {
     std::vector<std::string> patterns{};  // as in a shell. With a slash, one matches a whole path; otherwise a name
     bool with_hidden = false;             // other names that begin with a dot count
 
-    /// `path` is relative, as that of an ExportedNode. Its ancestors are not looked at.
-    [[nodiscard]] bool by_pattern(const std::string& path) const;
+    /// `path` is relative, as that of an ExportedNode. Its ancestors are not looked at. Adds the patterns that match it
+    /// to `matched`.
+    [[nodiscard]] bool by_pattern(const std::string& path, std::set<std::string>& matched) const;
     [[nodiscard]] bool by_default(const std::string& path) const;
 };
 
@@ -40,6 +42,7 @@ struct DirectoryNodes {
     std::vector<ExportedNode> nodes;
     std::vector<std::string> skipped;  // by default, other than those of git
     std::vector<std::string> vacant;   // directories without any entry, as a submodule or a volume that is missing
+    std::set<std::string> matched_patterns;
 };
 
 [[nodiscard]] Result<DirectoryNodes> read_directory(const std::filesystem::path& directory,

@@ -73,6 +73,17 @@ def test_nodes_without_a_file_go_only_on_request(ask, zk, base, tmp_path):
     assert set(nodes(zk, base)) == {"was-a-directory", "state", "state/x", "db", "db/url", "db/a.local", "db/.own"}
 
 
+@pytest.mark.parametrize("pattern", ["{base}/orders", "{base}/ord*", "r/orders", "orders,users"])
+def test_an_exclusion_that_protects_nothing_stops_the_deletes(ask, zk, base, tmp_path, pattern):
+    for path in ("a", "orders"):
+        zk.create(f"{base}/{path}")
+    call = ("apply", write(tmp_path, {"a": b"", "README": b""}), base, "--delete", "--exclude", "README", "--exclude")
+    assert "matches no file and no node" in ask(*call, pattern.format(base=base), code=FAILED).err
+    assert set(nodes(zk, base)) == {"a", "orders"}
+    ask(*call, "*.tmp")
+    assert set(nodes(zk, base)) == {"a"}
+
+
 def test_a_directory_states_its_data_in_a_file_or_leaves_them(ask, zk, base, tmp_path):
     zk.create(base + "/db", b"old")
     call = ("apply", write(tmp_path, {"db/url": b"x"}), base, "--delete")

@@ -131,6 +131,14 @@ class Apply : public Command {
         if (plan.matched == 0 || count > std::max(plan.matched, kFew))
             return fmt::format("{} nodes below {} would be deleted, and {} have a file in '{}'", count, options_.root,
                                plan.matched, directory_);
+        for (const auto& pattern : options_.exclusions.patterns) {
+            const bool names_a_kind = !pattern.contains('/') && pattern.find_first_of("*?[") != std::string::npos;
+            if (!names_a_kind && !plan.matched_patterns.contains(pattern))
+                return fmt::format(
+                    "--exclude '{}' matches no file and no node, and {} nodes would be deleted. A pattern is one "
+                    "name, or one path relative to DIR",
+                    pattern, count);
+        }
         for (const auto& vacant : files.vacant) {
             const auto below = (options_.root == "/" ? "" : options_.root) + vacant + "/";
             const auto first = std::ranges::lower_bound(plan.surplus, below);
@@ -154,7 +162,9 @@ class Apply : public Command {
         add("these nodes keep their data, because their directories have no file zknode.data", plan.with_data);
         if (!options_.deletes) add("these nodes have no file, and stay without --delete", plan.surplus);
         if (options_.deletes)
-            add("these nodes stay, because they are or contain ephemerals, locks, queues or excluded nodes",
+            add("these nodes stay until you delete them yourself, because they are or contain ephemerals, excluded "
+                "nodes, "
+                "locks or queues. A node whose children are all gone looks like an idle lock",
                 plan.in_use);
         return notes;
     }
