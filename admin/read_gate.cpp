@@ -30,8 +30,8 @@ boost::asio::awaitable<void> ReadGate::confirm() const {
     co_await std::move(barrier);
     if (!confirmed)
         throw RequestFailed{error_reply(503, "NotServing",
-                                        "this server has no quorum or lags behind: try another member, or add "
-                                        "linearizable=false for a stale answer")};
+                                        "this server has no quorum or lags behind: try another member. A read that "
+                                        "does not wait may add linearizable=false for a stale answer")};
 }
 
 boost::asio::awaitable<void> ReadGate::require_open(SessionId session) const {

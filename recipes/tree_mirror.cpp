@@ -88,7 +88,10 @@ TreeChanges TreeMirror::update_children(std::string_view path, const std::set<st
 
 void TreeMirror::add(std::string path, NodeData node) {
     const auto bytes = path.size() + node.data.size();
-    if (nodes_.try_emplace(std::move(path), std::move(node)).second) bytes_ += bytes;
+    const auto [added, is_new] = nodes_.try_emplace(std::move(path));
+    if (!is_new) return;
+    added->second = std::move(node);
+    bytes_ += bytes;
 }
 
 bool TreeMirror::fits(std::string_view root, const std::vector<Change>& changes) const {

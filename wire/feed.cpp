@@ -5,16 +5,13 @@
 
 namespace zabd::wire {
 
-std::string position_text(Position position) {
-    const auto zxid = hex(position.zxid);
-    return position.history == HistoryId::kNone ? zxid : history_text(position.history) + "-" + zxid;
-}
+std::string position_text(Position position) { return history_text(position.history) + "-" + hex(position.zxid); }
 
 std::optional<Position> parse_position(std::string_view text) {
     const auto dash = text.find('-');
-    const bool has_history = dash != std::string_view::npos;
-    const auto history = has_history ? parse_history(text.substr(0, dash)) : HistoryId::kNone;
-    const auto zxid = parse_hex(has_history ? text.substr(dash + 1) : text);
+    if (dash == std::string_view::npos) return std::nullopt;
+    const auto history = parse_history(text.substr(0, dash));
+    const auto zxid = parse_hex(text.substr(dash + 1));
     if (!history || !zxid) return std::nullopt;
     return Position{*history, Zxid{*zxid}};
 }

@@ -42,9 +42,9 @@ struct Position {
     friend bool operator==(const Position&, const Position&) = default;
 };
 
-/// "2f3a9c0d11e84b76-0x200000007", or only the zxid if the history is not known.
+/// "2f3a9c0d11e84b76-0x200000007".
 [[nodiscard]] std::string position_text(Position position);
-/// nullopt: the text has neither form.
+/// nullopt: the text has another form. A zxid alone is no position, because another history may have it too.
 [[nodiscard]] std::optional<Position> parse_position(std::string_view text);
 
 enum class Depth : std::uint8_t { kNode, kChildren, kAll };

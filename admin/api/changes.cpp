@@ -35,7 +35,8 @@ FeedOptions parse_feed_options(const http::Request& request) {
     if (const auto last_id = request.header("last-event-id"); !last_id.empty()) after = last_id;
     if (after) wanted.after = wire::parse_position(*after);
     if (after && !wanted.after)
-        throw BadRequest{"after and Last-Event-ID must be a position from an earlier answer, or a zxid"};
+        throw BadRequest{
+            "after and Last-Event-ID must be a position from an earlier answer or X-Zabd-Position, not a zxid"};
     wanted.wait = std::chrono::milliseconds(parameters.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault));
     wanted.format = format_parameter(parameters);
     parameters.finish();
@@ -160,7 +161,7 @@ private:
         if (batch_.status == wire::BatchStatus::kTooOld)
             return error_reply(410, "TooOld", message("the log no longer has the changes after this position"));
         return error_reply(409, "OtherHistory",
-                           message("this position is of another ensemble, or from before a restore"));
+                           message("this position is mistyped, of another ensemble, or from before a restore"));
     }
 
     /// Passes the position and the JSON of each transaction in the batch.

@@ -18,6 +18,7 @@ from split import SplitEnsemble
 from test_http_waiters import resident_bytes
 from waiting import SECONDS, eventually
 
+NO_HISTORY = "0" * 16
 OTHER_ADDRESS = "127.0.0.2"
 CLOSED = [{"scheme": "ip", "id": OTHER_ADDRESS, "perms": "cdrwa"}]
 OPEN = [{"scheme": "world", "id": "anyone", "perms": "cdrwa"}]
@@ -116,7 +117,7 @@ def test_changes_come_in_order_and_by_transaction(server):
     assert list(map(brief, transactions)) == wanted
     assert (first["zxid"], first["time_ms"]) == (created["stat"]["czxid"], created["stat"]["ctime_ms"])
     assert (second["changes"][1]["version"], third["changes"][0]["session"]) == (1, owner.id)
-    assert changes_after(server, second["position"]) == changes_after(server, second["zxid"]) == wanted[2:]
+    assert changes_after(server, second["position"]) == wanted[2:]
     assert changes_after(server, f"{begin}&format=hex")[0] == [("created", "/app", "31")]
 
 
@@ -152,8 +153,9 @@ def test_a_stream_resumes_after_its_last_event_and_advances_while_quiet(server):
         eventually(lambda: next_event(stream) == ("position", {"position": now}))
 
 
-@pytest.mark.parametrize("query", ["/app?after=1", "/app?after=absent", "/app?after=x-0x1", "/app?wait_ms=-1",
-                                   "/app?format=xml", "/app?other=1", "/a//b", "/a//b?after=0x0"])
+@pytest.mark.parametrize("query", ["/app?after=1", "/app?after=absent", "/app?after=x-0x1", "/app?after=0x1",
+                                   "/app?wait_ms=-1", "/app?format=xml", "/app?other=1", "/a//b",
+                                   f"/a//b?after={NO_HISTORY}-0x0"])
 def test_what_cannot_be_followed_is_refused(server, query):
     assert refusal(server.http("GET", f"/api/v1/changes{query}")) == (400, "BadArguments")
 
@@ -161,7 +163,7 @@ def test_what_cannot_be_followed_is_refused(server, query):
 def test_a_position_from_the_future_or_before_a_restore_is_refused(server):
     put(server, "/app")
     before = position_of(server)
-    assert refusal(poll(server, "0x7f00000001", wait_ms=LONG_MS)) == (409, "OtherHistory")
+    assert refusal(poll(server, f"{NO_HISTORY}-0x7f00000001", wait_ms=LONG_MS)) == (409, "OtherHistory")
     backup = server.http("GET", "/commands/snapshot").body
     assert server.http("POST", "/commands/restore", {"Content-Type": "application/octet-stream"}, backup).status == 200
     eventually(lambda: server.log_text().count("listens on") == 2)

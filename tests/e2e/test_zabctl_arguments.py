@@ -36,7 +36,7 @@ COMMANDS = {
     "multi": ["set {/a/b} {x:empty}", f"create {{/a/c}} {{x:empty}} {{{ACL}:missing}}", "delete {/a/b}",
               "-f {operations}"],
     "getAcl": ["{/a/b}"], "setAcl": [f"-R {{/a/b}} {{{ACL}}}"], "addauth": ["{digest} {ann:secret}"],
-    "watch": ["{/a/b}", "/a/b --since {0x1} -n {1}", "/a/b --exec {true} --settle {1s} -n 1"],
+    "watch": ["{/a/b}", "/a/b --since {0000000000000000-0x1} -n {1}", "/a/b --exec {true} --settle {1s} -n 1"],
     "setquota": ["-n {9} {/a/b}"], "listquota": ["{/a/b}"], "delquota": ["{/a/b}"],
     "limits": ["set {slow} requests=5 for subtree {/a/b}", "remove {slow}"],
     "export": ["{/a/b} -o {exported} --stat"], "import": ["{/new/c} -f {nodes} --existing {skip}"],
