@@ -213,8 +213,9 @@ def test_a_position_that_cannot_be_served_has_its_exit_code(server, old, base):
     history, zxid = position_now(server.address, base).split("-")
     for other in (f"{int(history, 16) ^ 1:016x}-{zxid}", f"{history}-0x7700000001"):
         assert "another ensemble" in ask(server.address, "watch", base, "--since", other, code=OTHER_HISTORY).stderr
-    ask(server.address, "watch", base, "--since", "yesterday", code=USAGE)
-    for words in (["--since", zxid], ["--positions"], ["--data", "--json"]):
+    for no_position in ("yesterday", zxid):
+        ask(server.address, "watch", base, "--since", no_position, code=USAGE)
+    for words in (["--since", f"{history}-{zxid}"], ["--positions"], ["--data", "--json"]):
         assert "no change feed" in ask(old, "watch", base, *words, code=FAILED).stderr
 
 
@@ -244,6 +245,22 @@ def test_it_misses_nothing_at_another_member_or_says_that_the_log_is_gone(tmp_pa
         wiped = three[first].address
         assert "older than" in ask(wiped, "watch", "/a", "--since", position, code=TOO_OLD).stderr
         assert ask(wiped, "watch", "/a", "--since", position, "--exec", "echo ran", "-n", "1").stdout == "ran\n"
+        for _ in range(6):      # it begins at either member
+            assert "/a/0" in ask(three.hosts(first, second), "watch", "-r", "/a", "--since", position, "-n", "1").stdout
+
+
+def test_it_prefers_a_member_with_feeds(server, old, zk, base):
+    position = position_now(server.address, base)
+    zk.set(base, b"1")
+    both = f"{old},{server.address}"
+    for _ in range(6):      # it begins at either member
+        assert "changed" in ask(both, "watch", base, "--since", position, "-n", "1").stdout
+        assert "-0x" in ask(both, "watch", base, "--exec", "echo $ZABD_POSITION", "-n", "1").stdout
+
+
+def test_resuming_a_path_that_does_not_exist_is_remarked(server, base):
+    with watching(server.address, base + "/none", "--since", position_now(server.address, base)) as watch:
+        watch.until_said("does not exist")
 
 
 def test_a_member_without_feeds_is_a_gap_that_is_shown(server, zk, base):
@@ -344,6 +361,12 @@ def test_with_since_the_first_run_waits_for_a_change(server, zk, base):
     with watching(server.address, base, "--exec", SHOW, "--since", position_now(server.address, base)) as watch:
         zk.set(base, b"new")
         assert watch.values() == {base: "new"}
+
+
+def test_a_command_that_fails_for_lack_of_a_reader_does_not_run_again(server, base):
+    with watching(server.address, base, "--exec", "yes") as watch:
+        watch.program.stdout.close()
+        assert watch.code() == FAILED and "runs again" not in watch.said
 
 
 def test_a_failed_command_runs_again(server, base, tmp_path):

@@ -40,10 +40,10 @@ class WatchCommand : public Command {
         app.add_option("-n,--count", count_,
                        "Exit after N events, or N runs of --exec; 0 means run until interrupted (default: 0)")
             ->type_name("N");
-        app.add_option("--since", since_, "Begin after this position, and fail instead of missing a change")
+        app.add_option("--since", since_, "Begin after this position, and fail if the servers cannot go on from there")
             ->type_name("POSITION");
         auto* positions = app.add_flag("--positions", positions_,
-                                       "Also print each new position, and fail instead of missing a change");
+                                       "Also print each new position, and fail if the servers cannot go on from one");
         auto* data = app.add_flag("--data", followed_.values, "With --json, also print the new values");
         auto* exec = app.add_option("--exec", line_,
                                     "Instead of printing events, run this line for sh at first and after changes. It "
@@ -65,6 +65,7 @@ class WatchCommand : public Command {
                           fmt::format("--since: '{}' is no position, such as 2f3a9c0d11e84b76-0x200000007", since_));
         if (followed_.values && !context.output.json()) throw Failure(kUsage, "--data needs --json");
         followed_.exact = line_.empty() && (followed_.since || positions_ || followed_.values);
+        followed_.prefers_feed = followed_.exact || !line_.empty();
         Follower follower(context, followed_);
         co_await follower.begin();
         if (line_.empty()) co_await follower.report_unreadable();

@@ -1,6 +1,7 @@
 #include "programs/zabctl/watch/follower.hpp"
 
 #include "client/completion.hpp"
+#include "client/hosts.hpp"
 #include "ops/subtree/state_reader.hpp"
 #include "programs/zabctl/command.hpp"
 #include "programs/zabctl/commands/export_format.hpp"
@@ -43,24 +44,39 @@ asio::awaitable<void> Follower::begin() {
     co_await at(followed_.path, begin_now());
     if (!feed_ && followed_.exact) throw failure_at_gap(make_error_code(Errc::kUnimplemented));
     if (feed_ && followed_.since) skip_to(*followed_.since);
+    if (followed_.exact && !root_was_seen_) context_.output.warning(followed_.path + " does not exist now");
     has_gap_ = !feed_ && followed_.since;
+    if (feed_) drop_queued();  // the states of the servers that were tried
 }
 
 asio::awaitable<void> Follower::begin_now() {
     feed_.reset();
     position_.reset();
-    try {
-        if (!of_keeper_) {
-            const wire::Scope only_root{.depth = wire::Depth::kNode, .values = false};
-            recipes::subtree::Snapshot snapshot(*client_, followed_.path, only_root);
-            while (co_await snapshot.next()) continue;
-            co_return skip_to(snapshot.position());
-        }
-    } catch (const boost::system::system_error& failure) {
-        if (failure.code() != Errc::kUnimplemented) throw;
-    }
+    for (bool asks = !of_keeper_; asks; asks = followed_.prefers_feed && try_next_server())
+        if (co_await begin_feed()) co_return;
     co_await client_->arm(watch_, followed_.path, followed_.recursive);
     co_await require_readable_root();
+}
+
+asio::awaitable<bool> Follower::begin_feed() {
+    const wire::Scope only_root{.depth = wire::Depth::kNode, .values = false};
+    recipes::subtree::Snapshot snapshot(*client_, followed_.path, only_root);
+    try {
+        while (co_await snapshot.next()) root_was_seen_ = true;
+    } catch (const boost::system::system_error& failure) {
+        if (failure.code() != Errc::kUnimplemented) throw;
+        co_return false;
+    }
+    skip_to(snapshot.position());
+    servers_tried_ = 0;
+    co_return true;
+}
+
+bool Follower::try_next_server() {
+    const auto servers = client::ConnectionString::parse(context_.settings.server);
+    if (!servers || ++servers_tried_ >= servers->hosts.size()) return false;
+    client_->drop_connection();
+    return true;
 }
 
 asio::awaitable<void> Follower::begin_after_gap() {
@@ -94,6 +110,10 @@ asio::awaitable<std::vector<WatchEvent>> Follower::next() {
             co_return co_await std::move(events);
         } catch (const boost::system::system_error& failure) {
             if (!ends_feed(failure.code())) throw failure_of(failure.code(), followed_.path);
+            if (failure.code() != Errc::kOtherHistory && try_next_server()) {
+                skip_to(*position_);
+                continue;
+            }
             if (followed_.exact) throw failure_at_gap(failure.code());
             context_.output.warning(failure_at_gap(failure.code()).what());
             has_gap_ = true;
@@ -108,6 +128,7 @@ asio::awaitable<std::vector<WatchEvent>> Follower::next() {
 
 asio::awaitable<std::vector<WatchEvent>> Follower::next_of_feed() {
     auto changes = co_await feed_->next();
+    if (changes.state != recipes::Changes::State::kInterrupted) servers_tried_ = 0;
     std::vector<WatchEvent> events;
     while (auto state = watch_.poll()) events.push_back(happening_now(*std::move(state)));
     for (auto& change : changes.list)
@@ -189,12 +210,15 @@ asio::awaitable<void> Follower::report_unreadable() {
 
 Failure Follower::failure_at_gap(const boost::system::error_code& error) const {
     if (error == Errc::kUnimplemented)
-        return {kFailed, "the server has no change feed, so it has no positions: that needs zabd 0.7 or later"};
+        return {kFailed, fmt::format("the server {} has no change feed, so it has no positions: that needs zabd 0.7 or "
+                                     "later",
+                                     client_->server())};
     const bool too_old = error == Errc::kPositionTooOld;
-    return {too_old ? kPositionTooOld : kOtherHistory,
-            fmt::format("position {} is {}; read {} again", wire::position_text(*position_),
-                        too_old ? "older than the server's log" : "from before a restore, or of another ensemble",
-                        followed_.path)};
+    return {
+        too_old ? kPositionTooOld : kOtherHistory,
+        fmt::format("position {} is {}; read {} again", wire::position_text(*position_),
+                    too_old ? "older than the server's log" : "mistyped, from before a restore, or of another ensemble",
+                    followed_.path)};
 }
 
 }  // namespace zabd::zabctl

@@ -1,6 +1,7 @@
 // The events of `watch`: from a feed, or from a persistent watch if the server has no feeds.
 //
 // Rules     Without `recursive`, these are the events of a persistent watch: of the node, and of its list of children.
+//           If a member has no feeds, or its log lacks the position, the other servers are tried first.
 //           No gap is silent. It is an error if the follower is `exact`, and otherwise an event.
 // Errors    Failure: kNotAllowed if the root may not be read, at the beginning or later.
 #pragma once
@@ -20,7 +21,8 @@ struct Followed {
     std::string path;
     bool recursive = false;
     bool values = false;
-    bool exact = false;  // it needs a feed, and fails at a gap
+    bool exact = false;         // it needs a feed, and fails at a gap
+    bool prefers_feed = false;  // at the beginning too, it tries the other servers for one
     std::optional<wire::Position> since{};
 };
 
@@ -62,6 +64,10 @@ public:
 
 private:
     boost::asio::awaitable<void> begin_now();
+    /// False: the server has no feeds.
+    boost::asio::awaitable<bool> begin_feed();
+    /// False: all have been tried.
+    [[nodiscard]] bool try_next_server();
     boost::asio::awaitable<void> begin_after_gap();
     boost::asio::awaitable<std::vector<WatchEvent>> next_of_feed();
     boost::asio::awaitable<std::vector<WatchEvent>> next_of_watch();
@@ -78,6 +84,8 @@ private:
     std::optional<wire::Position> position_;
     client::Watch watch_;  // beside a feed, it only tells the states of the connection
     bool has_gap_ = false;
+    bool root_was_seen_ = false;
+    std::size_t servers_tried_ = 0;                             // since the last one that has served
     std::optional<std::pair<Zxid, std::int32_t>> checked_acl_;  // the root's czxid and aversion
 };
 

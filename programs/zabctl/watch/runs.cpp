@@ -4,6 +4,7 @@
 #include "ops/subtree/state_reader.hpp"
 #include "programs/zabctl/job/job.hpp"
 #include "programs/zabctl/job/job_signals.hpp"
+#include "programs/zabctl/paced_output.hpp"
 #include "programs/zabctl/skipped_nodes.hpp"
 #include "recipes/attempts.hpp"
 #include "recipes/waiting.hpp"
@@ -73,6 +74,7 @@ public:
             if (runs == 1 && (code == kCannotRun || code == kNotFound))
                 throw Failure(kCannotRun, fmt::format("cannot run the command of --exec: exit code {}", code));
             if (runs == options_.count) co_return code;
+            if (code != 0) require_reader();
             if (code != 0)
                 context_.output.warning(fmt::format("the command failed with exit code {}; it runs again in {} s", code,
                                                     pause.count() / 1000));
