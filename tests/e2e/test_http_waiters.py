@@ -24,7 +24,7 @@ def resident_bytes(server):
 
 
 @pytest.mark.parametrize("path", ["raw/flag?after=absent&wait_ms=600000", "events?path=/flag&server=false",
-                                  "changes/flag?after=0x0&wait_ms=600000"])
+                                  "changes/flag?after=0000000000000000-0x0&wait_ms=600000"])
 def test_ten_thousand_hear_of_one_write(server, path):
     if allow_all_open_files() < 20_000:
         pytest.skip("needs 20,000 open files")
