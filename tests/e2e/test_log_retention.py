@@ -7,9 +7,10 @@ import pytest
 
 import wire
 from admin import admin_server
-from backups import create, run, zxid_of
+from backups import create, run
 from small_disk import SmallDisk
 from test_corruption import await_checkpoint
+from test_zabctl_watch import TOO_OLD, position_now
 from waiting import eventually
 from wire import Op
 
@@ -17,7 +18,6 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 SHORT = {"preAllocSize": 1024, "snapCount": 2, "zabd.checkpoint.quietMs": 50, "tickTime": 50,
          "maxSessionTimeout": 600_000}
-TOO_OLD = 12
 
 
 def fill_segments(server, count):
@@ -36,7 +36,7 @@ def followed(server, path, position, count=1, code=0):
 
 def position_before_a_change(server):
     create(server, "/large", "/early")
-    position = hex(zxid_of(server))
+    position = position_now(server.address, "/early")
     create(server, "/early/child")
     return position
 
