@@ -236,7 +236,9 @@ void LookupCarrier::start() {
 void LookupCarrier::ask() {
     if (follower_.retired()) return;
     auto& random = stage_.random;
-    if (!server_ || !server_->accepts() || random.per_mille(follower_.position() ? 300 : 10))
+    // A move loses the snapshot, and that of a crowded tree has thousands of pages.
+    const bool may_move = follower_.position() || !follower_.settled();
+    if (!server_ || !server_->accepts() || (may_move && random.per_mille(follower_.position() ? 300 : 10)))
         server_ = random.pick(std::span(servers_));
     if (!server_->accepts()) return start();
     const auto request = follower_.next().value();

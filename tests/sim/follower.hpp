@@ -43,6 +43,7 @@ public:
     /// It asks no more. What still arrives is judged.
     void retire() { retired_ = true; }
     [[nodiscard]] bool retired() const { return retired_; }
+    [[nodiscard]] bool settled() const { return settled_; }
     /// True also if it may not read its root.
     [[nodiscard]] bool has_last_state() const;
     [[nodiscard]] const Subject& subject() const { return subject_; }
