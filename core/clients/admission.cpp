@@ -85,16 +85,16 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
     if (is_write(request->header.op)) {
         if (lock_delay_.holds(client.id, *request) || !may_write(client, request->header.op, frame.size()))
             return false;
-    } else if (!client.pending.empty() || replies_.buffers().are_short() || tenants_.any()) {
+    } else if (!client.pending.empty() || replies_.buffers().are_short() || limiter_.any()) {
         size = size_of(*request, core_, client);
         if (!may_answer(client, *request, size)) return false;
     }
-    if (!tenants_.any()) return true;
+    if (!limiter_.any()) return true;
     if (hot_restarting_) {
-        tenants_.skip_throttle(client.id);
+        limiter_.skip_throttle(client.id);
         return true;
     }
-    return tenants_.admits_request(client, *request, size.answer, out);
+    return limiter_.admits_request(client, *request, size.answer, out);
 }
 
 bool Admission::writes_suspended() const {

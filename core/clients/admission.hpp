@@ -2,7 +2,7 @@
 //
 // Order     A client's frames are admitted in the order of their arrival, each after the client's events. Only a ping
 //           may overtake (dispatcher.hpp), when it arrives or later.
-// Rules     - A frame needs a lease (availability.hpp), and must pass its tenants' rate limits (tenants.hpp).
+// Rules     - A frame needs a lease (availability.hpp), and must pass its tenants' rate limits (limiter.hpp).
 //           - A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
 //             reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
 //           - A read after pending requests needs a reserve for its reply (request_order.hpp). It also waits while all
@@ -14,12 +14,12 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/lock_delay.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
 #include "core/request.hpp"
@@ -36,14 +36,14 @@ class Admission {
 public:
     /// The references outlive this.
     Admission(const CoreContext& core, PipelineThrottle throttle, const MemberRole& role, const RequestRouter& router,
-              Availability& availability, Tenants& tenants, LockDelay& lock_delay, const RequestOrder& order,
+              Availability& availability, Limiter& limiter, LockDelay& lock_delay, const RequestOrder& order,
               Replies& replies, Scheduler& scheduler)
         : core_(core),
           throttle_(throttle),
           role_(role),
           router_(router),
           availability_(availability),
-          tenants_(tenants),
+          limiter_(limiter),
           lock_delay_(lock_delay),
           order_(order),
           replies_(replies),
@@ -98,7 +98,7 @@ private:
     const MemberRole& role_;
     const RequestRouter& router_;
     Availability& availability_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     LockDelay& lock_delay_;
     const RequestOrder& order_;
     Replies& replies_;

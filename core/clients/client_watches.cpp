@@ -10,13 +10,13 @@ namespace zabd::core {
 bool ClientWatches::add(const Client& client, std::string_view path, znode::WatchKind kind, Outputs& out) {
     const bool too_many = table_.count_of(client.id) >= core_.options.watches_max;
     const bool no_memory = table_.memory_bytes() >= bytes_max();
-    if ((too_many || no_memory || tenants_.any()) && !table_.has(path, client.id, wire::WatcherType::kAny)) {
+    if ((too_many || no_memory || limiter_.any()) && !table_.has(path, client.id, wire::WatcherType::kAny)) {
         if (too_many || no_memory) {
             const auto limit = too_many ? Limit::kConnectionWatches : Limit::kWatchMemory;
             out.items.emplace_back(client.hit(limit, path));
             return false;
         }
-        if (!tenants_.admits_watch(client, path, out)) return false;
+        if (!limiter_.admits_watch(client, path, out)) return false;
     }
     table_.add({.path = path, .connection = client.id, .kind = kind});
     return true;
@@ -27,7 +27,7 @@ bool ClientWatches::may_set_again(const Client& client, std::size_t count, Outpu
         out.items.emplace_back(client.hit(Limit::kConnectionWatches));
         return false;
     }
-    tenants_.count_watches(client, count);
+    limiter_.count_watches(client, count);
     return true;
 }
 

@@ -9,7 +9,7 @@
 
 #include "core/clients/client_image.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/tenants.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/context.hpp"
 #include "znode/watches.hpp"
 
@@ -24,8 +24,8 @@ namespace zabd::core {
 class ClientWatches {
 public:
     /// The references outlive this.
-    ClientWatches(const CoreContext& core, znode::Watches& table, Tenants& tenants)
-        : core_(core), table_(table), tenants_(tenants) {}
+    ClientWatches(const CoreContext& core, znode::Watches& table, Limiter& limiter)
+        : core_(core), table_(table), limiter_(limiter) {}
 
     [[nodiscard]] znode::Watches& table() { return table_; }
     /// False: a limit forbids it, and the hit is reported.
@@ -54,7 +54,7 @@ public:
 private:
     CoreContext core_;
     znode::Watches& table_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     struct Dropped {
         ConnectionId connection;
         Instant at;

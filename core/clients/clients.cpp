@@ -20,22 +20,22 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       replies_(core, connections_, watch_table_, lock_delay_),
       audit_(core),
       loads_(core),
-      tenants_(core, connections_.all(), watch_table_),
-      watches_(core, watch_table_, tenants_),
+      limiter_(core, connections_.all(), watch_table_),
+      watches_(core, watch_table_, limiter_),
       lock_queues_(core, watches_),
       replay_buffer_(core.options.event_history_bytes_max, core.zxid_applied()),
-      feeds_(core, {role, connections_, [this](Client& client) { scheduler_.wake(client); }, replies_, tenants_,
+      feeds_(core, {role, connections_, [this](Client& client) { scheduler_.wake(client); }, replies_, limiter_,
                     watches_, replay_buffer_}),
-      snapshots_(core, tenants_),
+      snapshots_(core, limiter_),
       subtrees_(feeds_, snapshots_),
       reader_(core, watches_, lock_queues_, subtrees_, replay_buffer_, loads_, replies_),
-      lookups_(core, tenants_, loads_, replies_, subtrees_, feeds_),
+      lookups_(core, limiter_, loads_, replies_, subtrees_, feeds_),
       availability_(core, role),
       authentication_(core, replies_, audit_),
-      order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
-      handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
-      dispatcher_(core, role, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
-      admission_(core, throttle, role, router, availability_, tenants_, lock_delay_, order_, replies_, scheduler_),
+      order_(core, role, router, connections_, availability_, limiter_, reader_, replies_, scheduler_),
+      handshakes_(core, role, router, connections_, availability_, limiter_, order_, replies_),
+      dispatcher_(core, role, availability_, authentication_, handshakes_, limiter_, loads_, order_, replies_),
+      admission_(core, throttle, role, router, availability_, limiter_, lock_delay_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the path of a frame ---------------------------------------------------------------------------------------------
@@ -137,7 +137,7 @@ void Clients::release_closed(Outputs& out) {
         feeds_.drop(connection);
         snapshots_.drop(connection);
         watches_.drop(connection);
-        tenants_.leave(connection);
+        limiter_.leave(connection);
         if (client.lookup) connections_.remove(client);
     }
 }
@@ -292,7 +292,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     lock_queues_.applied(applied);
     if (lock_queues_.has_events()) queue_lock_events(applied.before);
     if (std::ranges::count(core_.machine().changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
-        tenants_.reload_rules(out);
+        limiter_.reload_rules(out);
     if (applied.complete) {
         auto* opened = order_.answer_write(header, out);
         if (opened) handshakes_.session_created(*opened, header.zxid, out);
@@ -314,7 +314,7 @@ void Clients::state_replaced(Outputs& out) {
     replies_.seal_events();
     lock_queues_.drop_all();
     queue_lock_events(core_.zxid_applied());
-    tenants_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
+    limiter_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
     handshakes_.state_replaced(out);
 }
 
@@ -327,8 +327,8 @@ void Clients::time_passed(Outputs& out) {
     handshakes_.time_passed(out);
     feeds_.time_passed();
     snapshots_.time_passed();
-    tenants_.reload_rules(out);
-    while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
+    limiter_.reload_rules(out);
+    while (const auto connection = limiter_.next_woken()) scheduler_.wake(*connection);
     while (const auto connection = lock_delay_.next_woken()) scheduler_.wake(*connection);
     keep_paused_alive(out);
     // What is committed must be applied, so when memory is short, a client is disconnected. It may find another member.

@@ -23,13 +23,13 @@
 #include "core/clients/connection_table.hpp"
 #include "core/clients/dispatcher.hpp"
 #include "core/clients/handshakes.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/lock_queues.hpp"
 #include "core/clients/lookups.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/clients/time_sharing.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
@@ -111,7 +111,7 @@ public:
     [[nodiscard]] const znode::Watches& watch_table() const { return watch_table_; }
     [[nodiscard]] LockDelay& lock_delay() { return lock_delay_; }
     [[nodiscard]] const LockDelay& lock_delay() const { return lock_delay_; }
-    [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
+    [[nodiscard]] const znode::LimitRules& limit_rules() const { return limiter_.rules(); }
     /// Requests that are not answered yet.
     [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }
     /// See Inspector::write_bytes().
@@ -144,7 +144,7 @@ private:
     Replies replies_;
     Audit audit_;
     Loads loads_;
-    Tenants tenants_;
+    Limiter limiter_;
     ClientWatches watches_;
     LockQueues lock_queues_;
     znode::EventReplayBuffer replay_buffer_;

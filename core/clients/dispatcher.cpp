@@ -49,7 +49,7 @@ void Dispatcher::execute(Client& client, std::string_view frame, Instant since, 
         client.dropped = true;
         return;
     }
-    if (!tenants_.admits_session(client, out)) {
+    if (!limiter_.admits_session(client, out)) {
         if (role_.accepts_writes()) order_.end_session(client, out);
         return replies_.close(client, out);
     }
@@ -79,7 +79,7 @@ void Dispatcher::handle_write(Client& client, const Request& request, Outputs& o
         return order_.add_refusal(client, request, error, out);
     if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())
         return order_.add_refusal(client, request, ErrorCode::kEphemeralOnLocalSession, out);
-    if (!tenants_.admits_write(client, request, out))
+    if (!limiter_.admits_write(client, request, out))
         return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
     order_.add_write(client, request, out);
 }

@@ -18,13 +18,13 @@ class Dispatcher {
 public:
     /// The references outlive this.
     Dispatcher(const CoreView& core, const MemberRole& role, Availability& availability, Authentication& authentication,
-               Handshakes& handshakes, Tenants& tenants, Loads& loads, RequestOrder& order, Replies& replies)
+               Handshakes& handshakes, Limiter& limiter, Loads& loads, RequestOrder& order, Replies& replies)
         : core_(core),
           role_(role),
           availability_(availability),
           authentication_(authentication),
           handshakes_(handshakes),
-          tenants_(tenants),
+          limiter_(limiter),
           loads_(loads),
           order_(order),
           replies_(replies) {}
@@ -49,7 +49,7 @@ private:
     Availability& availability_;
     Authentication& authentication_;
     Handshakes& handshakes_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     Loads& loads_;
     RequestOrder& order_;
     Replies& replies_;

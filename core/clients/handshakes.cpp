@@ -50,14 +50,14 @@ bool has_submitted_close(const Client& client) {
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
-                       ConnectionTable& connections, Availability& availability, Tenants& tenants, RequestOrder& order,
+                       ConnectionTable& connections, Availability& availability, Limiter& limiter, RequestOrder& order,
                        Replies& replies)
     : core_(core),
       role_(role),
       router_(router),
       connections_(connections),
       availability_(availability),
-      tenants_(tenants),
+      limiter_(limiter),
       order_(order),
       replies_(replies),
       session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}),
@@ -121,7 +121,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
     client.has_read_only_flag = request->read_only.has_value();
     client.accepts_read_only = request->read_only.value_or(false);
-    tenants_.enroll(client);
+    limiter_.enroll(client);
     if (availability_.read_only().active()) return open_read_only(client, *request, out);
     if (request->session == SessionId::kNone) {
         if (is_keeper_password(request->password.value_or("")))

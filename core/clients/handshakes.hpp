@@ -39,9 +39,9 @@
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
 #include "core/outputs.hpp"
@@ -60,7 +60,7 @@ class Handshakes {
 public:
     /// The references outlive this.
     Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router, ConnectionTable& connections,
-               Availability& availability, Tenants& tenants, RequestOrder& order, Replies& replies);
+               Availability& availability, Limiter& limiter, RequestOrder& order, Replies& replies);
 
     /// Determines which session ids are free. Call it before the first client, and with each new leader.
     void begin_session_ids();
@@ -143,7 +143,7 @@ private:
     RequestRouter& router_;
     ConnectionTable& connections_;
     Availability& availability_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     RequestOrder& order_;
     Replies& replies_;
     session::IdSource session_ids_;

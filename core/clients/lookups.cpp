@@ -102,14 +102,14 @@ void Lookups::end_wait(Client& client) {
 
 bool Lookups::admits(Client& client, const Request& request, std::size_t answer_bytes, TreeAnswer refusal,
                      Outputs& out) {
-    if (!tenants_.any()) return true;
+    if (!limiter_.any()) return true;
     const bool may_wait = delayed_.size() < kDelayedMax || delayed_.contains(client.id);
-    if (!may_wait && tenants_.would_delay(client, request, out)) {
+    if (!may_wait && limiter_.would_delay(client, request, out)) {
         std::visit([](auto& answer) { answer.error = wire::ErrorCode::kThrottledOp; }, refusal);
         finish(client, std::move(refusal), out);
         return false;
     }
-    const bool admitted = tenants_.admits_request(client, request, answer_bytes, out);
+    const bool admitted = limiter_.admits_request(client, request, answer_bytes, out);
     if (!admitted) delayed_.insert(client.id);
     return admitted;
 }

@@ -10,8 +10,8 @@
 #pragma once
 
 #include "core/clients/client_state.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/replies.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/feeds/subtree_requests.hpp"
 #include "core/inspect/loads.hpp"
@@ -26,9 +26,9 @@ public:
     static constexpr std::size_t kDelayedMax = 16;
 
     /// The references outlive this.
-    Lookups(const CoreContext& core, Tenants& tenants, Loads& loads, Replies& replies, SubtreeRequests& subtrees,
+    Lookups(const CoreContext& core, Limiter& limiter, Loads& loads, Replies& replies, SubtreeRequests& subtrees,
             Feeds& feeds)
-        : core_(core), tenants_(tenants), loads_(loads), replies_(replies), subtrees_(subtrees), feeds_(feeds) {}
+        : core_(core), limiter_(limiter), loads_(loads), replies_(replies), subtrees_(subtrees), feeds_(feeds) {}
 
     /// `client` is new.
     void begin(Client& client, const Lookup& lookup);
@@ -47,7 +47,7 @@ private:
     void finish(Client& client, TreeAnswer answer, Outputs& out);
 
     CoreContext core_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     Loads& loads_;
     Replies& replies_;
     SubtreeRequests& subtrees_;

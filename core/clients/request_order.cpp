@@ -218,7 +218,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     if (!is_its_result) return nullptr;
     replies_.send_all_events(*client, out);
     const auto done = pop(*client);
-    tenants_.answered(*client, done.xid);
+    limiter_.answered(*client, done.xid);
     Results results = core_.machine().changes().results;
     std::vector<znode::OperationResult> regrouped;
     if (header.type == OpCode::kMulti) results = results_by_operation(done.op, done.frame, results, regrouped);
@@ -301,7 +301,7 @@ void RequestOrder::answer_front(Client& client, Outputs& out) {
     const auto front = pop(client);
     ZABD_ASSERT(front.what != PendingRequest::For::kWrite);
     ZABD_ASSERT(!front.lost);
-    tenants_.answered(client, front.xid);
+    limiter_.answered(client, front.xid);
     if (front.what == PendingRequest::For::kRefusal) {
         const Request refused{.header{front.xid, front.op}, .body{}, .frame{}, .since = front.since};
         return replies_.send_header(client, refused, core_.zxid_applied(), front.error, out);

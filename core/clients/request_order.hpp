@@ -20,10 +20,10 @@
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/scheduler.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
 #include "core/outputs.hpp"
@@ -40,13 +40,13 @@ class RequestOrder {
 public:
     /// The references outlive this.
     RequestOrder(const CoreContext& core, const MemberRole& role, RequestRouter& router, ConnectionTable& connections,
-                 Availability& availability, Tenants& tenants, Reader& reader, Replies& replies, Scheduler& scheduler)
+                 Availability& availability, Limiter& limiter, Reader& reader, Replies& replies, Scheduler& scheduler)
         : core_(core),
           role_(role),
           router_(router),
           connections_(connections),
           availability_(availability),
-          tenants_(tenants),
+          limiter_(limiter),
           reader_(reader),
           replies_(replies),
           scheduler_(scheduler),
@@ -127,7 +127,7 @@ private:
     RequestRouter& router_;
     ConnectionTable& connections_;
     Availability& availability_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     Reader& reader_;
     Replies& replies_;
     Scheduler& scheduler_;

@@ -43,7 +43,7 @@ bool Feeds::follow(Client& client, std::string_view root, const wire::SubtreeReq
     feed.owes_position = !waits;
     if (const auto* query = std::get_if<SubtreeQuery>(client.lookup.get())) feed.with_lists = query->with_lists;
     if (!client.lookup) {
-        feed.window_bytes = parts_.tenants.any() ? kTenantWindowBytes : core_.options.feed_window_bytes;
+        feed.window_bytes = parts_.limiter.any() ? kTenantWindowBytes : core_.options.feed_window_bytes;
         feed.told_at = core_.now.monotonic;
         feed.in_silence = silence_.insert(silence_.end(), &feed);
     }
@@ -141,7 +141,7 @@ Feeds::Served Feeds::serve(Feed& feed, Client& client, std::string& bytes, Outpu
     const auto stop = feed.end ? kComplete : reader_.read(asked, feed.cursor, bytes);
     const auto written = bytes.size() - begin;
     if (stop == kNoAuth) feed.end = BatchStatus::kNoAuth;
-    if (parts_.tenants.any() && !as_watch) parts_.tenants.charge_bytes(client, feed.root, written);
+    if (parts_.limiter.any() && !as_watch) parts_.limiter.charge_bytes(client, feed.root, written);
 
     const auto status = feed.end.value_or(stop == kComplete ? BatchStatus::kComplete : BatchStatus::kMore);
     const bool speaks = written != 0 || bytes_wanted != 0 || feed.end || (feed.owes_position && stop == kComplete);

@@ -12,8 +12,8 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/clients/replies.hpp"
-#include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/feeds/acl_changes.hpp"
@@ -44,7 +44,7 @@ public:
         ConnectionTable& connections;
         std::function<void(Client&)> give_turn;
         Replies& replies;
-        Tenants& tenants;
+        Limiter& limiter;
         ClientWatches& watches;
         const znode::EventReplayBuffer& replay_buffer;
     };

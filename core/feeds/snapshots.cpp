@@ -39,7 +39,7 @@ wire::BatchHead Snapshots::page(const Client& client, std::string_view root, con
     const auto status = walk.write({core_, former_, permissions, core_.options.snapshot_page_bytes, entries, room});
     const wire::BatchHead head{request.id, status, walk.position()};
     if (status == BatchStatus::kInterrupted) entries.resize(begin);
-    if (tenants_.any()) tenants_.charge_bytes(client, walk.root(), entries.size() - begin);
+    if (limiter_.any()) limiter_.charge_bytes(client, walk.root(), entries.size() - begin);
     used_at = core_.now.monotonic;
     walk_bytes_ -= std::exchange(bytes, kOpenBytes + walk.bytes());
     walk_bytes_ += bytes;

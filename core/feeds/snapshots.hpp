@@ -7,7 +7,7 @@
 #pragma once
 
 #include "core/clients/client_state.hpp"
-#include "core/clients/tenants.hpp"
+#include "core/clients/limiter.hpp"
 #include "core/context.hpp"
 #include "core/feeds/former_nodes.hpp"
 #include "core/feeds/snapshot_walk.hpp"
@@ -31,7 +31,7 @@ public:
     static constexpr Millis kIdleMax{600'000};
 
     /// `tenants` outlives this.
-    Snapshots(const CoreContext& core, Tenants& tenants) : core_(core), tenants_(tenants) {}
+    Snapshots(const CoreContext& core, Limiter& limiter) : core_(core), limiter_(limiter) {}
 
     /// For kFirstPage and kNextPage: appends the page's entries. `root` is a valid path. All lookups share one set of ids.
     [[nodiscard]] wire::BatchHead page(const Client& client, std::string_view root, const wire::SubtreeRequest& request,
@@ -63,7 +63,7 @@ private:
     void keep_within_memory();
 
     CoreContext core_;
-    Tenants& tenants_;
+    Limiter& limiter_;
     std::map<Key, Open> open_;
     std::set<std::pair<Zxid, Key>> by_position_;
     std::multiset<std::string, std::less<>> roots_;

@@ -1,4 +1,4 @@
-#include "core/clients/tenants.hpp"
+#include "core/clients/limiter.hpp"
 
 #include "base/assert.hpp"
 #include "core/request.hpp"
@@ -25,7 +25,7 @@ bool is_free(wire::OpCode op) {
 
 // --- rules -----------------------------------------------------------------------------------------------------------
 
-void Tenants::reload_rules(Outputs& out) {
+void Limiter::reload_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
     if (!core_.machine().is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
     const auto* node = core_.machine().state().tree.find(znode::kLimitsPath);
@@ -41,7 +41,7 @@ void Tenants::reload_rules(Outputs& out) {
     set_rules(std::move(rules));
 }
 
-void Tenants::set_rules(znode::LimitRules rules) {
+void Limiter::set_rules(znode::LimitRules rules) {
     // Clients that wait for the former rates ask again at once.
     std::set<std::pair<Instant, ConnectionId>> woken;
     for (const auto& [time, connection] : sleepers_) woken.emplace(Instant{}, connection);
@@ -75,7 +75,7 @@ void Tenants::set_rules(znode::LimitRules rules) {
 }
 
 /// An account outlives its last member until its rates are paid for: short connections must not get a new one each.
-void Tenants::forget_idle_accounts() {
+void Limiter::forget_idle_accounts() {
     const auto now = core_.now.monotonic;
     if (now < sweep_at_) return;
     sweep_at_ = now + std::chrono::seconds(1);
@@ -88,13 +88,13 @@ void Tenants::forget_idle_accounts() {
 
 // --- sessions --------------------------------------------------------------------------------------------------------
 
-void Tenants::enroll(const Client& client) {
+void Limiter::enroll(const Client& client) {
     if (!any()) return;
     memberships_[client.id].is_new = client.wants_new_session;
     join(client);
 }
 
-bool Tenants::count_new_session(const Client& client, Outputs& out) {
+bool Limiter::count_new_session(const Client& client, Outputs& out) {
     auto& membership = join(client);
     if (membership.counted) return true;
     for (const auto* account : membership.accounts) {
@@ -108,13 +108,13 @@ bool Tenants::count_new_session(const Client& client, Outputs& out) {
     return true;
 }
 
-void Tenants::count_session(Membership& membership) {
+void Limiter::count_session(Membership& membership) {
     ZABD_ASSERT(!membership.counted);
     membership.counted = true;
     for (auto* account : membership.accounts) ++account->sessions;
 }
 
-Tenants::Membership& Tenants::join(const Client& client) {
+Limiter::Membership& Limiter::join(const Client& client) {
     ZABD_ASSERT(any());
     if (auto& known = memberships_[client.id]; known.identities == client.identities.size()) return known;
     const bool super = std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0;
@@ -139,7 +139,7 @@ Tenants::Membership& Tenants::join(const Client& client) {
     return membership;
 }
 
-void Tenants::leave(ConnectionId connection) {
+void Limiter::leave(ConnectionId connection) {
     const auto found = memberships_.find(connection);
     if (found == memberships_.end()) return;
     auto& membership = found->second;
@@ -158,7 +158,7 @@ void Tenants::leave(ConnectionId connection) {
     memberships_.erase(found);
 }
 
-bool Tenants::all_accounts(const Client& client, auto&& visit) {
+bool Limiter::all_accounts(const Client& client, auto&& visit) {
     const auto& membership = memberships_[client.id];
     const auto holds = [&](Account* account) { return visit(*account); };
     return membership.super ||
@@ -167,7 +167,7 @@ bool Tenants::all_accounts(const Client& client, auto&& visit) {
 
 // --- rates -----------------------------------------------------------------------------------------------------------
 
-Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t per_second) {
+Instant Limiter::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t per_second) {
     constexpr std::uint64_t kAmountMax = std::uint64_t{1} << 32;
     ZABD_ASSERT(per_second != 0);
     const auto start = std::max(used_until_ns, in_ns(now) - kSecondNs);
@@ -177,7 +177,7 @@ Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t 
 }
 
 /// A request takes its place in time when it is first looked at. So a tenant's connections are served in order.
-bool Tenants::admits_request(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
+bool Limiter::admits_request(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
     if (is_free(request.header.op)) return true;
     const auto now = core_.now.monotonic;
     auto& membership = join(client);
@@ -194,18 +194,18 @@ bool Tenants::admits_request(const Client& client, const Request& request, std::
     return false;
 }
 
-bool Tenants::would_delay(const Client& client, const Request& request, Outputs& out) {
+bool Limiter::would_delay(const Client& client, const Request& request, Outputs& out) {
     join(client);
     return charge(client, request, std::nullopt, out) > core_.now.monotonic;
 }
 
-void Tenants::skip_throttle(ConnectionId connection) {
+void Limiter::skip_throttle(ConnectionId connection) {
     auto& membership = memberships_[connection];
     sleepers_.erase({std::exchange(membership.wakes_at, Instant{}), connection});
     membership.passes_at.reset();
 }
 
-Instant Tenants::charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
+Instant Limiter::charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
                         Outputs& out) {
     const auto now = core_.now.monotonic;
     const auto operations = operations_of(request.header.op, request.body);
@@ -230,7 +230,7 @@ Instant Tenants::charge(const Client& client, const Request& request, std::optio
     return passes_at;
 }
 
-void Tenants::charge_bytes(const Client& client, std::string_view path, std::size_t bytes) {
+void Limiter::charge_bytes(const Client& client, std::string_view path, std::size_t bytes) {
     all_accounts(client, [&](Account& account) {
         const auto& limits = account.limits();
         if (limits.bytes && (!account.is_subtree() || znode::is_at_or_below(path, limits.tenant)))
@@ -239,14 +239,14 @@ void Tenants::charge_bytes(const Client& client, std::string_view path, std::siz
     });
 }
 
-std::optional<ConnectionId> Tenants::next_woken() {
+std::optional<ConnectionId> Limiter::next_woken() {
     if (sleepers_.empty() || sleepers_.begin()->first > core_.now.monotonic) return std::nullopt;
     return sleepers_.extract(sleepers_.begin()).value().second;
 }
 
 // --- watches and ephemerals ------------------------------------------------------------------------------------------
 
-bool Tenants::admits_watch(const Client& client, std::string_view path, Outputs& out) {
+bool Limiter::admits_watch(const Client& client, std::string_view path, Outputs& out) {
     const bool admitted = all_accounts(client, [&](Account& account) {
         const auto& limits = account.limits();
         if (!limits.watches || (account.is_subtree() && !znode::is_at_or_below(path, limits.tenant))) return true;
@@ -258,13 +258,13 @@ bool Tenants::admits_watch(const Client& client, std::string_view path, Outputs&
     return admitted;
 }
 
-void Tenants::count_watches(const Client& client, std::size_t count) {
+void Limiter::count_watches(const Client& client, std::size_t count) {
     if (!any()) return;
     for (auto* account : memberships_[client.id].accounts) account->watches_bound += count;
 }
 
 /// Below the limit, the result may be an upper bound.
-std::uint64_t Tenants::watches_of(Account& account) const {
+std::uint64_t Limiter::watches_of(Account& account) const {
     if (account.is_subtree()) return watches_.subtrees().in(account.limits().tenant);
     if (account.watches_bound < account.limits().watches) return account.watches_bound;
     account.watches_bound = 0;
@@ -272,7 +272,7 @@ std::uint64_t Tenants::watches_of(Account& account) const {
     return account.watches_bound;
 }
 
-bool Tenants::charge_ephemerals(const Client& client, const Request& request, Outputs& out) {
+bool Limiter::charge_ephemerals(const Client& client, const Request& request, Outputs& out) {
     const auto paths = znode::requested_ephemerals(request.header.op, request.body);
     if (paths.empty()) return true;
     std::vector<Membership::InFlight> charges;
@@ -298,7 +298,7 @@ bool Tenants::charge_ephemerals(const Client& client, const Request& request, Ou
 }
 
 /// Includes those in flight. The result may be an upper bound, if `more` still fit within the limit.
-std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const {
+std::uint64_t Limiter::ephemerals_of(Account& account, std::uint64_t more) const {
     const auto& tree = core_.machine().state().tree;
     if (account.is_subtree()) return tree.sums_at(account.limits().tenant).ephemerals + account.ephemerals_in_flight;
     if (account.ephemerals_bound + more <= account.limits().ephemerals) return account.ephemerals_bound;
@@ -308,7 +308,7 @@ std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const
     return account.ephemerals_bound;
 }
 
-void Tenants::release_ephemerals(const Client& client, Xid xid) {
+void Limiter::release_ephemerals(const Client& client, Xid xid) {
     auto& in_flight = memberships_[client.id].in_flight;
     while (!in_flight.empty() && in_flight.front().xid == xid) {
         const auto write = in_flight.pop_front();

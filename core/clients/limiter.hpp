@@ -36,10 +36,10 @@
 
 namespace zabd::core {
 
-class Tenants {
+class Limiter {
 public:
     /// The references outlive this.
-    Tenants(const CoreView& core, const ClientMap& clients, znode::Watches& watches)
+    Limiter(const CoreView& core, const ClientMap& clients, znode::Watches& watches)
         : core_(core), clients_(clients), watches_(watches) {}
 
     [[nodiscard]] bool any() const { return !rules_.empty(); }
