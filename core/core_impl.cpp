@@ -250,6 +250,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     const auto seen = role_.begin_serving();
     if (!pipeline_.standalone()) pipeline_.set_config(now_.wall);
     upkeep_.begin_serving(seen, out);
+    first_tenants_.begin_serving(out);
     clients_.lock_delay().begin_serving(out);
     clients_.handshakes().leader_found(seen, changed.confirmed_before, out);
 }
@@ -286,6 +287,7 @@ void CoreImpl::assert_step_complete() {
 
 void CoreImpl::run_follow_ups(Outputs& out) {
     role_.note_election();
+    first_tenants_.propose_if_due(out);
     clients_.handshakes().detect_key_rotation(out);
     read_barriers_.submit(out);
     do {

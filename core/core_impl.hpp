@@ -14,6 +14,7 @@
 #include "core/ensemble/read_barriers.hpp"
 #include "core/ensemble/session_upkeep.hpp"
 #include "core/ensemble/zab_outputs.hpp"
+#include "core/first_tenants.hpp"
 #include "core/pipeline.hpp"
 #include "znode/first_in_line.hpp"
 #include "znode/reaper.hpp"
@@ -117,6 +118,7 @@ struct CoreImpl {
     SessionUpkeep upkeep_{context_, callbacks_, role_, router_};
     ZabOutputs zab_outputs_{context_, election_, peers_, router_};
     Clients clients_{context_, PipelineThrottle(pipeline_), role_, router_};
+    FirstTenants first_tenants_{context_, role_};
     ReadBarriers read_barriers_{context_, role_, router_};
     znode::FirstInLine first_in_line_{pipeline_.machine().zxid_applied()};
     znode::Reaper reaper_;

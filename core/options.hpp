@@ -81,6 +81,7 @@ struct Options {
     std::uint64_t state_bytes_max = 0;       // that this server has memory for; 0: any. See state_memory_budget.hpp
     std::uint64_t watch_bytes_reserved = 0;  // watches may take these, and what the state leaves of its budget
     znode::LimitRules limit_rules;           // a rule of the same name in znode::kLimitsPath replaces one here
+    std::vector<std::string> first_tenants;  // their names: see first_tenants.hpp
 
     // The ensemble.
     std::size_t voters_min = 2;      // after a reconfig

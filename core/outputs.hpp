@@ -167,6 +167,7 @@ struct Event {
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
         kReconfigRefused,   // `detail` says why
+        kAccessRefused,     // see access_refusal.hpp. May come for each request
         kPeerLacksFeature,  // `detail` says which server, and the effect. May come for each message or request
         kCompacted,         // the tree has freed memory, which can go back to the system
     } kind;

@@ -45,7 +45,7 @@ Pipeline::Pipeline(const Shared& shared, Recovered recovered, OnApplying on_appl
             .hard_state = recovered.hard_state,
             .epoch_ends = std::move(recovered.epoch_ends)}),
       standalone_(options_.zab.standalone()),
-      proposer_(options_, work_, machine_, shared.sessions, shared.memory_budget),
+      proposer_(options_, work_, machine_, shared.sessions, shared.memory_budget, [this] { return why_no_tenants(); }),
       on_applying_(std::move(on_applying)),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {
@@ -64,6 +64,10 @@ void Pipeline::submit(const Requester& requester, const Proposer::Operation& ope
     if (standalone_ && zxid.epoch() != last.epoch())
         out.items.emplace_back(Event{Event::Kind::kEpochAdvanced, SessionId::kNone, zxid, {}});
     step_zab(zab::Submit{zxid, txn}, out);
+}
+
+std::string Pipeline::why_no_tenants() const {
+    return zab_.hard_state().mixed() ? "a ZooKeeper server is a member, and cannot enforce tenants" : "";
 }
 
 void Pipeline::on(const LogSpaceLeft& space, Outputs& out) {

@@ -156,6 +156,8 @@ public:
     /// Meanwhile may_prepare() is false.
     void pause_proposals(bool paused) { proposals_paused_ = paused; }
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return proposer_.may_reconfig(requester); }
+    /// Why the first tenant cannot be added, with the remedy. Empty: every member would enforce it.
+    [[nodiscard]] std::string why_no_tenants() const;
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 

@@ -1,6 +1,7 @@
 #include "core/proposer.hpp"
 
 #include "base/assert.hpp"
+#include "core/access_refusal.hpp"
 #include "wire/txn_dialect.hpp"
 
 #include <utility>
@@ -15,13 +16,13 @@ znode::WriteContext write_context(const Requester& requester, Zxid zxid) {
 }  // namespace
 
 Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions,
-                   const StateMemoryBudget& memory_budget)
+                   const StateMemoryBudget& memory_budget, znode::TenantObjection objection)
     : options_(options),
       work_(work),
       machine_(machine),
       sessions_(sessions),
       memory_budget_(memory_budget),
-      preparer_(machine.state(), options.prepare),
+      preparer_(machine.state(), options.prepare, std::move(objection)),
       log_space_(options.log_reserve_bytes) {}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
@@ -32,7 +33,7 @@ std::string_view Proposer::prepare(const Requester& requester, const Operation& 
     txn_.clear();
     Proposals::Proposal proposal{.zxid = next.zxid};
     if (const auto* write = std::get_if<Write>(&operation)) {
-        proposal.growth_bytes = prepare_write(requester, *write, next, out);
+        proposal = prepare_write(requester, *write, next, out);
     } else if (const auto* reconfig = std::get_if<Reconfig>(&operation)) {
         preparer_.prepare_reconfig(reconfig->members, write_context(requester, next.zxid), txn_);
     } else if (const auto* refusal = std::get_if<Refusal>(&operation)) {
@@ -44,7 +45,7 @@ std::string_view Proposer::prepare(const Requester& requester, const Operation& 
     } else {
         ZABD_ASSERT(std::holds_alternative<CloseSession>(operation));
         sessions_.propose_close(requester.session);
-        proposal.unlisted = !prepare_close_session(requester, next);
+        proposal.opaque = !prepare_close_session(requester, next);
     }
     proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
     in_flight_.add(proposal);
@@ -53,7 +54,7 @@ std::string_view Proposer::prepare(const Requester& requester, const Operation& 
     return txn_;
 }
 
-std::uint64_t Proposer::prepare_write(const Requester& requester, const Write& write, Next next, Outputs& out) {
+Proposals::Proposal Proposer::prepare_write(const Requester& requester, const Write& write, Next next, Outputs& out) {
     auto context = write_context(requester, next.zxid);
     const auto state_bytes = machine_.memory_bytes() + in_flight_.growth_bytes();
     context.growth_bytes_max = memory_budget_.left(state_bytes);
@@ -61,10 +62,16 @@ std::uint64_t Proposer::prepare_write(const Requester& requester, const Write& w
     context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zab.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
+    if (prepared.refused)
+        out.items.emplace_back(refusal_event(
+            machine_, options_, {requester.session, requester.identities, *prepared.refused, prepared.path}));
+    if (!prepared.tenant_fault.empty())
+        out.items.emplace_back(Event{Event::Kind::kWarning, requester.session, machine_.zxid_applied(),
+                                     "refused the tenant's record " + prepared.path + ": " + prepared.tenant_fault});
     if (prepared.limit)
         out.items.emplace_back(
             LimitHit{*prepared.limit, requester.session, requester.address(), std::move(prepared.path)});
-    return prepared.growth_bytes;
+    return {.zxid = next.zxid, .growth_bytes = prepared.growth_bytes, .opaque = prepared.changes_tenants};
 }
 
 /// A list of many ephemerals would take long to make, to send and to log. Without it each server finds them itself, and

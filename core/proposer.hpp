@@ -52,11 +52,12 @@ public:
         Zxid zxid{};
         std::uint64_t log_bytes = 0;     // upper bound of what its record takes in the log
         std::uint64_t growth_bytes = 0;  // and of what it adds to the state
-        bool unlisted = false;           // it deletes nodes that it does not name
+        /// The overlay does not show its effects: it deletes nodes that it does not name, or changes tenants.
+        bool opaque = false;
     };
 
     void add(Proposal proposal) {
-        ZABD_ASSERT(!last_is_unlisted() && (queue_.empty() || queue_.back().zxid < proposal.zxid));
+        ZABD_ASSERT(!last_is_opaque() && (queue_.empty() || queue_.back().zxid < proposal.zxid));
         log_bytes_ += proposal.log_bytes;
         growth_bytes_ += proposal.growth_bytes;
         queue_.push_back(Proposal(proposal));
@@ -76,7 +77,7 @@ public:
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::uint64_t growth_bytes() const { return growth_bytes_; }
     /// While this holds, no proposal may be added.
-    [[nodiscard]] bool last_is_unlisted() const { return !queue_.empty() && queue_.back().unlisted; }
+    [[nodiscard]] bool last_is_opaque() const { return !queue_.empty() && queue_.back().opaque; }
 
 private:
     Ring<Proposal> queue_;
@@ -107,10 +108,10 @@ public:
 
     /// All arguments outlive this.
     Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions,
-             const StateMemoryBudget& memory_budget);
+             const StateMemoryBudget& memory_budget, znode::TenantObjection objection = {});
 
     /// The state with the proposals in flight is known, so that another one can be prepared.
-    [[nodiscard]] bool may_prepare() const { return machine_.is_consistent() && !in_flight_.last_is_unlisted(); }
+    [[nodiscard]] bool may_prepare() const { return machine_.is_consistent() && !in_flight_.last_is_opaque(); }
     /// The last proposal in flight, or else the last applied transaction.
     [[nodiscard]] Zxid zxid_prepared() const {
         return in_flight_.size() == 0 ? machine_.zxid_applied() : in_flight_.back().zxid;
@@ -153,8 +154,8 @@ private:
         const auto count = in_flight_.size();
         return in_flight_.log_bytes() - count * options_.log_overhead_bytes_max + count * kRecordHeaderBytes;
     }
-    /// Returns by how many bytes the state may grow.
-    [[nodiscard]] std::uint64_t prepare_write(const Requester& requester, const Write& write, Next next, Outputs& out);
+    [[nodiscard]] Proposals::Proposal prepare_write(const Requester& requester, const Write& write, Next next,
+                                                    Outputs& out);
     /// False: the transaction does not list the session's ephemerals.
     [[nodiscard]] bool prepare_close_session(const Requester& requester, Next next);
     [[nodiscard]] bool lists_ephemerals(SessionId session, bool mixed) const;

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/base64.hpp"
 #include "base/number.hpp"
+#include "wire/inherited_acl.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/crypto.h>
@@ -29,6 +30,7 @@ constexpr std::string_view kIp = "ip";
 constexpr std::string_view kSuper = "super";
 constexpr std::string_view kX509 = "x509";
 constexpr std::string_view kSasl = "sasl";
+constexpr std::string_view kToken = "token";
 
 // --- addresses -------------------------------------------------------------------------------------------------------
 
@@ -120,7 +122,7 @@ bool matches_ip(std::string_view entry, std::string_view identity) {
 bool matches(const Id& entry, const Id& identity) {
     if (entry.scheme != identity.scheme) return false;
     if (entry.scheme == kDigest) return same_secret(entry.id, identity.id);
-    if (entry.scheme == kX509) return entry.id == identity.id;
+    if (entry.scheme == kX509 || entry.scheme == kToken) return entry.id == identity.id;
     if (entry.scheme == kSasl) return entry.id == identity.id || identity.id == kSuper;  // a rule of ZooKeeper's
     return entry.scheme == kIp && matches_ip(entry.id, identity.id);
 }
@@ -228,6 +230,17 @@ std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities id
         if (fixed.size() > kAclEntriesMax || expanded_bytes > kAclExpansionBytesMax) return std::nullopt;
     }
     return fixed;
+}
+
+AclList inherited_acl(const AclList& parent, Identities creator) {
+    auto list = parent;
+    if (!wire::inherits_with_creator(parent)) return list;
+    for (const auto& identity : creator) {
+        if (!authenticated(identity) || is_other_spelling(identity, creator)) continue;
+        if (Acl entry{wire::kAllPermissions, identity}; std::ranges::find(parent, entry) == parent.end())
+            list.push_back(std::move(entry));
+    }
+    return list;
 }
 
 AclList redacted(const AclList& list) {

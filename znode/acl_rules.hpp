@@ -1,8 +1,8 @@
 // ACL schemes, identities, and the permission check.
 //
 // The schemes are world, auth (expanded when an ACL is set), digest, ip, x509 (the subject of a client's certificate),
-// sasl (a user or principal), super (only as an identity). Entries of other schemes are refused when an ACL is set, and
-// match nobody.
+// sasl (a user or principal), super (only as an identity), token (only in a tenant's grants). Entries of other schemes
+// are refused when an ACL is set, and match nobody.
 //
 // Format    An ip entry is "10.1.2.3", "10.0.0.0/8" or "2001:db8::/32". An IPv4 address in IPv6 form is that IPv4
 //           address.
@@ -73,6 +73,9 @@ struct AclSchemes {
 /// nullopt (InvalidACL): the list is null or empty, has an invalid entry, or would exceed a limit above.
 [[nodiscard]] std::optional<wire::AclList> normalized_acl(std::optional<wire::AclList> list, Identities identities,
                                                           AclSchemes schemes = {});
+
+/// The list to store for a node whose creator names none (wire/inherited_acl.hpp).
+[[nodiscard]] wire::AclList inherited_acl(const wire::AclList& parent, Identities creator);
 
 /// The list as getACL returns it to a client without ADMIN permission: with digest hashes hidden.
 [[nodiscard]] wire::AclList redacted(const wire::AclList& list);

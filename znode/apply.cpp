@@ -274,6 +274,7 @@ void TxnApplier::on(const CreateNode& create, OperationResult& result) {
     trigger(EventType::kNodeChildrenChanged, path_above(node, txn.path), parent.acl);
     count(txn.path, {.count = 1, .bytes = data_bytes(node)});
     if (const auto quota = quota_node(txn.path)) quota_node_created(*quota);
+    if (tenant_named_by(txn.path)) state_.tenants.put(node);
 }
 
 void TxnApplier::remove(std::string_view path) {
@@ -306,6 +307,7 @@ void TxnApplier::remove_node(const Node& node, std::string_view path) {
     changed(parent);
     count(path, -usage);
     if (const auto quota = quota_node(path)) quota_node_removed(*quota);
+    if (const auto name = tenant_named_by(path)) state_.tenants.remove(*name, header_.zxid);
 }
 
 void TxnApplier::on(const wire::SetDataTxn& txn, OperationResult& result) {
@@ -323,6 +325,7 @@ void TxnApplier::on(const wire::SetDataTxn& txn, OperationResult& result) {
     changed(node, Of::kData);
     trigger(EventType::kNodeDataChanged, txn.path, node.acl);
     count(txn.path, {.bytes = static_cast<std::int64_t>(tree_.approximate_bytes() - bytes_before)});
+    if (tenant_named_by(txn.path)) state_.tenants.put(node);
 }
 
 void TxnApplier::on(const wire::SetAclTxn& txn, OperationResult& result) {

@@ -15,16 +15,6 @@ namespace {
 
 constexpr std::uint64_t kLimitMax = 1'000'000'000'000;
 
-struct LimitField {
-    std::string_view name;
-    std::optional<std::uint64_t> LimitRule::* value;
-    std::uint64_t min;
-};
-constexpr std::array<LimitField, 5> kLimitFields{{{"requests", &LimitRule::requests, 1},
-                                                  {"bytes", &LimitRule::bytes, 1},
-                                                  {"sessions", &LimitRule::sessions, 0},
-                                                  {"watches", &LimitRule::watches, 0},
-                                                  {"ephemerals", &LimitRule::ephemerals, 0}}};
 constexpr std::array<std::string_view, 3> kTenantKinds{"address", "identity", "subtree"};  // by LimitRule::Of
 
 auto bad_rule(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
@@ -46,11 +36,7 @@ Result<void> set_limit(LimitRule& rule, std::string_view word) {
         return bad_rule("'" + printable(word) +
                         "' is none of requests=N, bytes=N, sessions=N, watches=N, ephemerals=N");
     if (rule.*field->value) return bad_rule(std::string(name) + " is given twice");
-    const auto number = parse_number<std::uint64_t>(word.substr(name.size() + 1));
-    if (!number || *number < field->min || *number > kLimitMax)
-        return bad_rule("'" + printable(word) + "' needs a number from " + std::to_string(field->min) + " to " +
-                        std::to_string(kLimitMax));
-    rule.*field->value = number;
+    rule.*field->value = ZABD_TRY(parse_limit(name, word.substr(name.size() + 1), field->min));
     return {};
 }
 
@@ -88,6 +74,13 @@ bool is_rule_name(std::string_view name) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
     };
     return !name.empty() && name.size() <= 64 && std::ranges::all_of(name, fits);
+}
+
+Result<std::uint64_t> parse_limit(std::string_view name, std::string_view value, std::uint64_t min) {
+    const auto number = parse_number<std::uint64_t>(value);
+    if (number && *number >= min && *number <= kLimitMax) return *number;
+    return bad_rule("'" + printable(std::string(name).append("=").append(value)) + "' needs a number from " +
+                    std::to_string(min) + " to " + std::to_string(kLimitMax));
 }
 
 Result<LimitRule> parse_limit_rule(std::string_view text) {

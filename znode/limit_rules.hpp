@@ -19,6 +19,7 @@
 #include "wire/acl.hpp"
 #include "znode/acl_rules.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
@@ -33,16 +34,33 @@ namespace zabd::znode {
 /// Each request is compared with the rules for subtrees, so there are not many.
 inline constexpr std::size_t kLimitRulesMax = 100;
 
-struct LimitRule {
-    enum class Of : std::uint8_t { kAddress, kIdentity, kSubtree } of = Of::kAddress;
-    std::string tenant;  // "10.1.0.0/16", "sasl:bob", "/jobs"
-
-    // nullopt: no limit. A rate is at least 1.
+/// nullopt: no limit. A rate is at least 1.
+struct Limits {
     std::optional<std::uint64_t> requests{};  // per second
     std::optional<std::uint64_t> bytes{};     // per second, of requests and their replies
-    std::optional<std::uint64_t> sessions{};  // not for a subtree
-    std::optional<std::uint64_t> watches{};   // paths that a connection watches
+    std::optional<std::uint64_t> sessions{};
+    std::optional<std::uint64_t> watches{};  // paths that a connection watches
     std::optional<std::uint64_t> ephemerals{};
+
+    friend bool operator==(const Limits&, const Limits&) = default;
+};
+struct LimitField {
+    std::string_view name;
+    std::optional<std::uint64_t> Limits::* value;
+    std::uint64_t min;
+};
+inline constexpr std::array<LimitField, 5> kLimitFields{{{"requests", &Limits::requests, 1},
+                                                         {"bytes", &Limits::bytes, 1},
+                                                         {"sessions", &Limits::sessions, 0},
+                                                         {"watches", &Limits::watches, 0},
+                                                         {"ephemerals", &Limits::ephemerals, 0}}};
+/// The value of NAME=VALUE.
+[[nodiscard]] Result<std::uint64_t> parse_limit(std::string_view name, std::string_view value, std::uint64_t min);
+
+/// A rule for a subtree cannot limit sessions.
+struct LimitRule : Limits {
+    enum class Of : std::uint8_t { kAddress, kIdentity, kSubtree } of = Of::kAddress;
+    std::string tenant;  // "10.1.0.0/16", "sasl:bob", "/jobs"
 
     friend bool operator==(const LimitRule&, const LimitRule&) = default;
 };

@@ -192,6 +192,7 @@ void Overlay::rollback() {
     changed_.clear();
     replaced_.clear();
     ephemerals_.undo(zxid_open_);
+    usage_.undo(zxid_open_);
 }
 
 void Overlay::applied(Zxid zxid) {
@@ -202,6 +203,7 @@ void Overlay::applied(Zxid zxid) {
         if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
     ephemerals_.applied(zxid);
+    usage_.applied(zxid);
     ZABD_ASSERT(size() <= in_flight_.size() + changed_.size());  // no entry outlives its proposals
 }
 
@@ -209,6 +211,7 @@ void Overlay::clear() {
     ZABD_ASSERT(changed_.empty());
     in_flight_.clear();
     ephemerals_ = {};
+    usage_ = {};
     entries_ = {};
     free_.clear();
     index_ = {};

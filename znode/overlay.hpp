@@ -16,6 +16,7 @@
 #include "znode/ephemerals.hpp"
 #include "znode/node_store.hpp"
 #include "znode/path_index.hpp"
+#include "znode/pending_usage.hpp"
 #include "znode/state.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -162,6 +163,8 @@ public:
     void change(const HashedPath& path, PendingNode&& node) { put(path, std::move(node)); }
     /// Removes `node`, which find() has returned, and counts one child less in its parent.
     void remove(const HashedPath& path, PendingNode&& node);
+    /// See PendingUsage.
+    void add_usage(std::string_view quota, QuotaDelta delta) { usage_.add(zxid_open_, quota, delta); }
     void commit();
     void rollback();
 
@@ -175,6 +178,7 @@ public:
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session) const;
     /// The number of ephemerals that the session will own, and the bytes of their paths. O(1).
     [[nodiscard]] EphemeralUsage ephemeral_usage_of(SessionId session) const;
+    [[nodiscard]] QuotaDelta usage_in_flight(std::string_view quota) const { return usage_.of(quota); }
 
 private:
     struct Change {
@@ -202,6 +206,7 @@ private:
     PathIndex index_;                        // of entries_
     Ring<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()
     PendingEphemerals ephemerals_;
+    PendingUsage usage_;
 
     // Of the transaction that has begun and not ended.
     Zxid zxid_open_;

@@ -97,6 +97,10 @@ std::string_view parent_path(std::string_view path) {
 
 std::string_view base_name(std::string_view path) { return path.substr(last_slash(path) + 1); }
 
+std::string child_path(std::string_view parent, std::string_view name) {
+    return std::string(parent == kRootPath ? "" : parent).append("/").append(name);
+}
+
 bool is_at_or_below(std::string_view path, std::string_view top) {
     if (top == kRootPath) return path.starts_with('/');
     return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');

@@ -13,8 +13,10 @@ inline constexpr std::string_view kSystemPath = "/zookeeper";
 inline constexpr std::string_view kQuotaPath = "/zookeeper/quota";
 inline constexpr std::string_view kConfigPath = "/zookeeper/config";
 
-/// Holds the limits of tenants that were set at run time (limit_rules.hpp). It exists only if somebody has created it.
+/// Holds the rules with limits that were set at run time (limit_rules.hpp). It exists only if somebody has created it.
 inline constexpr std::string_view kLimitsPath = "/zookeeper/zabd_limits";
+/// Its children are the records of the tenants (tenant.hpp). Once it has been created, it cannot be deleted.
+inline constexpr std::string_view kTenantsPath = "/zookeeper/zabd_tenants";
 
 /// ZooKeeper's full rules: absolute; no empty, "." or ".." component; no trailing slash; no control, surrogate,
 /// private-use or special character; no character above U+FFFF; well-formed UTF-8.
@@ -30,6 +32,8 @@ inline constexpr std::string_view kLimitsPath = "/zookeeper/zabd_limits";
 [[nodiscard]] std::string_view parent_path(std::string_view path);
 /// The part after the last slash.
 [[nodiscard]] std::string_view base_name(std::string_view path);
+/// The root's path may also be "".
+[[nodiscard]] std::string child_path(std::string_view parent, std::string_view name);
 
 /// Is the path `top`, or below it?
 [[nodiscard]] bool is_at_or_below(std::string_view path, std::string_view top);

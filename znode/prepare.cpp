@@ -2,16 +2,17 @@
 
 #include "base/assert.hpp"
 #include "wire/disposable.hpp"
+#include "wire/inherited_acl.hpp"
 #include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
+#include "znode/access_decision.hpp"
 #include "znode/open_acl.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
-#include "znode/wanted_path.hpp"
 #include "znode/write_requests.hpp"
 
 #include <algorithm>
@@ -30,6 +31,9 @@ using wire::AclList;
 using wire::CreateMode;
 using wire::ErrorCode;
 using wire::OpCode;
+
+/// No quota counts a node above a tenant's subtree. Curator puts its address into a node without data.
+constexpr std::size_t kAncestorBytesMax = 256;
 
 template <class Record>
 void put(const Record& record, std::string& bytes) {
@@ -59,17 +63,46 @@ ErrorCode check_mode(OpCode op, const Creation& creation, bool extended_types) {
     return ErrorCode::kOk;
 }
 
+/// What an operation needs of its node, or of the node's parent.
+wire::Permission permission_for(OpCode op) {
+    using enum OpCode;
+    if (op == kSetData) return wire::kWrite;
+    if (op == kSetAcl) return wire::kAdmin;
+    if (op == kDelete || op == kTryRemove || op == kRemoveRecursive) return wire::kDelete;
+    return op == kCheck || op == kCheckNotExists || op == kCheckStat ? wire::kRead : wire::kCreate;
+}
+
 /// Checks one operation after another. A valid operation changes the overlay and appends the body of its transaction,
 /// whose type is the operation's opcode.
 class OperationPreparer {
 public:
-    OperationPreparer(const State& state, Overlay& overlay, const PrepareOptions& options, const WriteContext& context)
-        : state_(state), overlay_(overlay), options_(options), context_(context) {}
+    OperationPreparer(const State& state, Overlay& overlay, const PrepareOptions& options,
+                      const TenantObjection& objection, const WriteContext& context)
+        : state_(state),
+          overlay_(overlay),
+          options_(options),
+          context_(context),
+          tenant_changes_(state.tenants, objection) {}
 
     ErrorCode run(RequestedOperation& operation, std::string& body) {
         condition_ = operation.condition;
-        return std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
+        const auto error =
+            std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
+        return noting_refusal(error, operation);
     }
+    ErrorCode noting_refusal(ErrorCode error, const RequestedOperation& operation) {
+        if (error != ErrorCode::kNoAuth || prepared_.refused) return error;
+        prepared_.limit.reset();
+        prepared_.refused = permission_for(operation.op);
+        prepared_.path = requested_path(operation);
+        return error;
+    }
+    /// Asks the tenants. Each operation does so before it looks at the tree.
+    [[nodiscard]] bool admits(std::int32_t permission, std::string_view path) {
+        standing_ = gate_.at(state_.tenants, path, permissions_);
+        return standing_.allows(permission);
+    }
+    [[nodiscard]] bool admits_all_below(std::int32_t permission, std::string_view path);
     void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
     [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
     void hit(Limit limit, std::string_view path) {
@@ -96,7 +129,17 @@ private:
         return version_matches(version_wanted, version) && condition_.holds(node.czxid, node.aversion);
     }
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
+    /// False: the caller may not create a node below this parent. `acl` is the one that it has named, if any.
+    [[nodiscard]] bool choose_acl(const Creation& creation, const PendingNode& parent, AclList& acl);
+    [[nodiscard]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
+    [[nodiscard]] bool over_tenant_quota(QuotaDelta delta) const;
+    /// The operation has succeeded.
+    void count_usage(std::string_view path, QuotaDelta delta) {
+        if (standing_.place == Standing::Place::kRecords) prepared_.changes_tenants = true;
+        if (!state_.tenants.empty()) add_usage(path, delta);
+    }
+    void add_usage(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
     /// False: this growth would exceed the memory budget.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
@@ -108,7 +151,10 @@ private:
     Overlay& overlay_;
     const PrepareOptions& options_;
     const WriteContext& context_;
-    NodeCondition condition_;  // of the operation that is being checked
+    NodeCondition condition_;  // this and the next of the operation that is being checked
+    Standing standing_;
+    TenantGate gate_;
+    TenantChanges tenant_changes_;
     Prepared prepared_;
     Permissions permissions_{context_.identities};
     std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_
@@ -126,22 +172,29 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
     if (!has_slash_and_no_nul(request.path)) return ErrorCode::kBadArguments;
     HashedPath path(request.path);
     state_.tree.prefetch(path);
-    auto normalized = normalized_acl(std::move(creation.node.acl), context_.identities, options_.acl_schemes);
-    if (!normalized && !creation.open) return ErrorCode::kInvalidAcl;
-    const auto& acl = normalized ? *normalized : open_list();
-    const bool is_open = creation.open || open(acl);
+    AclList own_acl;  // empty: the open one, or not known yet
+    if (!creation.open && !(request.acl && wire::asks_for_parent_acl(*request.acl))) {
+        auto normalized = normalized_acl(std::move(creation.node.acl), context_.identities, options_.acl_schemes);
+        if (!normalized) return ErrorCode::kInvalidAcl;
+        own_acl = std::move(*normalized);
+    }
     const HashedPath parent_at(parent_path(request.path));
+    const bool is_sequential = sequential(request.mode);
+    if (!admits(wire::kCreate, is_sequential ? parent_at.path : request.path)) return ErrorCode::kNoAuth;
     auto parent = overlay_.find(parent_at);
     if (!parent) return ErrorCode::kNoNode;
-    if (!may(wire::kCreate, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
+    if (!choose_acl(creation, *parent, own_acl) || !may_change(request.path)) return ErrorCode::kNoAuth;
+    const bool is_open = own_acl.empty() || open(own_acl);
+    const auto& acl = is_open ? open_list() : own_acl;
     std::string numbered;
-    if (sequential(request.mode)) {
+    if (is_sequential) {
         if (sequence_exhausted(parent->creations)) {
             hit(Limit::kSequenceCounter, parent_at.path);
             return ErrorCode::kBadArguments;
         }
         numbered.append(request.path).append(sequence_suffix(parent->creations));
         path = HashedPath(numbered);
+        if (!admits(wire::kCreate, numbered)) return ErrorCode::kNoAuth;
     }
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
 
@@ -160,14 +213,33 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
                         body);
     }
     PendingNode node;
-    if (!is_open) node.acl_in_flight = std::make_shared<const AclList>(std::move(*normalized));
+    if (!is_open) node.acl_in_flight = std::make_shared<const AclList>(std::move(own_acl));
     node.exists = true;
     node.czxid = node.mzxid = node.pzxid = context_.zxid;
     node.owner = owner_of(op, creation);
     node.data_bytes = static_cast<std::int32_t>(data_bytes);
     node.ctime_ms = node.mtime_ms = time_ms();
     overlay_.create(path, std::move(node), parent_at, std::move(*parent));
+    count_usage(path.path, {.count = 1, .bytes = static_cast<std::int64_t>(data_bytes)});
     return ErrorCode::kOk;
+}
+
+/// A node above a tenant's subtree, which only the tenant lets the caller create, is as closed as its parent.
+bool OperationPreparer::choose_acl(const Creation& creation, const PendingNode& parent, AclList& acl) {
+    const auto& request = creation.node;
+    const bool permitted = may(wire::kCreate, parent);
+    if (permitted && (creation.open || !acl.empty())) return true;
+    const bool is_top = standing_.place == Standing::Place::kSubtree && request.path.size() == standing_.top_size;
+    if (!permitted) {
+        const bool stays =
+            is_top || (!ephemeral(request.mode) && request.data.value_or("").size() <= kAncestorBytesMax);
+        if (sequential(request.mode) || !stays) return false;
+        if (!creates_own_top(state_.tenants, standing_, request.path, permissions_)) return false;
+    }
+    if (is_top) return true;
+    const bool is_open = !parent.acl_in_flight && parent.acl == AclId::kOpen;
+    if (!is_open) acl = inherited_acl(overlay_.acl_of(parent), permitted ? context_.identities : Identities{});
+    return acl.size() <= kAclEntriesMax;
 }
 
 ErrorCode OperationPreparer::check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
@@ -175,9 +247,15 @@ ErrorCode OperationPreparer::check_place(OpCode op, const PendingNode& parent, c
     if (!valid_path(path.path)) return ErrorCode::kBadArguments;
     if (overlay_.find(path)) return ErrorCode::kNodeExists;
     if (kind_of(parent.owner) == Kind::kEphemeral) return ErrorCode::kNoChildrenForEphemerals;
-    const auto bytes = static_cast<std::int64_t>(creation.node.data.value_or("").size());
-    if (over_quota(path.path, {.count = 1, .bytes = bytes})) return ErrorCode::kQuotaExceeded;
+    const auto data = creation.node.data.value_or("");
+    if (standing_.place == Standing::Place::kRecords &&
+        !is_valid_record(path.path, data, owner_of(op, creation) == kPersistentOwner))
+        return ErrorCode::kBadArguments;
+    if (over_quota(path.path, {.count = 1, .bytes = std::ssize(data)})) return ErrorCode::kQuotaExceeded;
     if (!makes_ephemeral(op, creation.node.mode)) return ErrorCode::kOk;
+    // It would keep a tenant from creating its subtree.
+    if (standing_.place == Standing::Place::kOutside && !state_.tenants.empty() && state_.tenants.has_below(path.path))
+        return ErrorCode::kNoChildrenForEphemerals;
     const auto path_bytes = overlay_.ephemeral_usage_of(context_.session).path_bytes + std::ssize(path.path);
     if (std::cmp_less_equal(path_bytes, options_.ephemeral_bytes_per_session_max)) return ErrorCode::kOk;
     hit(Limit::kEphemeralPaths, path.path);
@@ -190,6 +268,8 @@ ErrorCode OperationPreparer::prepare(OpCode op, const wire::VersionedRequest& re
 
 ErrorCode OperationPreparer::prepare_delete(const wire::VersionedRequest& request, std::string& body) {
     if (!has_slash_and_no_nul(request.path) || special_path(request.path)) return ErrorCode::kBadArguments;
+    if (!admits(wire::kDelete, request.path)) return ErrorCode::kNoAuth;
+    if (request.path == kTenantsPath) return ErrorCode::kBadArguments;  // its stat has Tenants::removed_at()
     const auto parent = overlay_.find(parent_path(request.path));
     if (!parent) return ErrorCode::kNoNode;
     if (!may(wire::kDelete, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
@@ -198,12 +278,14 @@ ErrorCode OperationPreparer::prepare_delete(const wire::VersionedRequest& reques
     if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (node->child_count > 0) return ErrorCode::kNotEmpty;
     put(wire::DeleteTxn{request.path}, body);
+    count_usage(request.path, {.count = -1, .bytes = -node->data_bytes});
     overlay_.remove(request.path, std::move(*node));
     return ErrorCode::kOk;
 }
 
 ErrorCode OperationPreparer::prepare_check(const wire::VersionedRequest& request, std::string& body) {
     if (!valid_path(request.path)) return ErrorCode::kBadArguments;
+    if (!admits(wire::kRead, request.path)) return ErrorCode::kNoAuth;
     const auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kRead, *node)) return ErrorCode::kNoAuth;
@@ -213,6 +295,7 @@ ErrorCode OperationPreparer::prepare_check(const wire::VersionedRequest& request
 }
 
 ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request, std::string& body) {
+    if (!admits(wire::kWrite, request.path)) return ErrorCode::kNoAuth;
     const HashedPath path(request.path);
     auto node = overlay_.find(path);
     // A node's path was validated when it was created. Only the root has a second name.
@@ -221,9 +304,12 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request
     const auto bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     if (over_quota(request.path, {.bytes = bytes - node->data_bytes})) return ErrorCode::kQuotaExceeded;
     if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
+    if (standing_.place == Standing::Place::kRecords && !is_valid_record(request.path, request.data.value_or(""), true))
+        return ErrorCode::kBadArguments;
     if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
         return ErrorCode::kSystemError;
+    count_usage(request.path, {.bytes = bytes - node->data_bytes});
     node->version = successor(node->version);
     node->data_bytes = static_cast<std::int32_t>(bytes);
     node->mzxid = context_.zxid;
@@ -237,6 +323,7 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::SetAclRequest& request,
     if (!valid_path(request.path)) return ErrorCode::kBadArguments;
     auto acl = normalized_acl(request.acl, context_.identities, options_.acl_schemes);
     if (!acl) return ErrorCode::kInvalidAcl;
+    if (!admits(wire::kAdmin, request.path)) return ErrorCode::kNoAuth;
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kAdmin, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
@@ -280,20 +367,58 @@ bool OperationPreparer::may(std::int32_t permission, const PendingNode& node) {
     return permissions_.allow(overlay_.acl_of(node), permission);
 }
 
-/// The limits bind other clients, and the wanted record steers the members. So changing them needs the permission to
-/// reconfigure. The ACL of /zookeeper cannot protect them, because it is open to all.
+bool OperationPreparer::admits_all_below(std::int32_t permission, std::string_view path) {
+    return std::ranges::all_of(state_.tenants.below(path), [&](const Tenant* tenant) {
+        return (granted(*tenant, permissions_) & permission) != 0;
+    });
+}
+
 bool OperationPreparer::may_change(std::string_view path) {
-    if (path != kLimitsPath && path != kWantedRecordPath) return true;
+    if (!needs_reconfig_permission(path)) return true;
     const auto members = overlay_.find(kConfigPath);
     return members && may(wire::kWrite, *members);
 }
 
-/// A hard quota that is not enforced counts as a soft one.
+bool OperationPreparer::is_valid_record(std::string_view path, std::string_view data, bool persistent) {
+    prepared_.tenant_fault = tenant_changes_.check(path, data, persistent);
+    if (!prepared_.tenant_fault.empty()) prepared_.path = path;
+    return prepared_.tenant_fault.empty();
+}
+
+/// Without tenants, this is ZooKeeper's check: it ignores the proposals in flight, also refuses a write that frees too
+/// little, and takes a hard quota for a soft one unless it is enforced.
 bool OperationPreparer::over_quota(std::string_view path, QuotaDelta delta) {
-    const auto excess = quota_excess(state_.tree, state_.quotas, path, delta);
-    const bool refused = excess == QuotaExcess::kHard && options_.enforce_quota;
+    const bool strict = !state_.tenants.empty();
+    if (strict && delta.count == 0 && delta.bytes <= 0) return false;
+    const auto quota = strict ? state_.quotas.covering(path) : std::nullopt;
+    const auto in_flight = quota ? overlay_.usage_in_flight(*quota) : QuotaDelta{};
+    const auto excess = strict && over_tenant_quota(delta)
+                            ? QuotaExcess::kHard
+                            : quota_excess(state_.tree, state_.quotas, path, delta, in_flight);
+    const bool refused = excess == QuotaExcess::kHard && (strict || options_.enforce_quota);
     if (excess != QuotaExcess::kNone) hit(refused ? Limit::kHardQuota : Limit::kSoftQuota, path);
     return refused;
+}
+
+bool OperationPreparer::over_tenant_quota(QuotaDelta delta) const {
+    if (standing_.place != Standing::Place::kSubtree || standing_.tenant->quota == TenantQuota{}) return false;
+    const auto& tenant = *standing_.tenant;
+    const auto stored = state_.tree.sums_at(tenant.subtree);
+    const auto in_flight = overlay_.usage_in_flight(tenant.name);
+    const auto exceeds = [](std::optional<std::uint64_t> max, std::uint64_t used, std::int64_t before,
+                            std::int64_t more) {
+        return max && more > 0 && std::cmp_greater(static_cast<std::int64_t>(used) + before + more, *max);
+    };
+    return (exceeds(tenant.quota.nodes, stored.nodes, in_flight.count, delta.count) ||
+            exceeds(tenant.quota.bytes, stored.data_bytes, in_flight.bytes, delta.bytes)) &&
+           !is_operator(context_.identities);
+}
+
+void OperationPreparer::add_usage(std::string_view path, QuotaDelta delta) {
+    if (delta == QuotaDelta{}) return;
+    if (standing_.place == Standing::Place::kSubtree && standing_.tenant->quota != TenantQuota{})
+        overlay_.add_usage(standing_.tenant->name, delta);
+    if (const auto quota = state_.quotas.covering(path)) overlay_.add_usage(*quota, delta);
 }
 
 /// A tree that has reached its memory budget stays writable until memory really runs out.
@@ -302,9 +427,10 @@ bool OperationPreparer::may_add_details(std::string_view path, const PendingNode
     return !context_.memory_exhausted || !plain || grow(path, sizeof(NodeDetails));
 }
 
-/// The limits node is exempt, because the operator may need to limit the very tenant that has filled the memory.
+/// The limits and the tenants' records are exempt, because the operator may need to limit the very tenant that has filled the memory.
 bool OperationPreparer::grow(std::string_view path, std::uint64_t bytes) {
-    if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath) {
+    if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath &&
+        standing_.place != Standing::Place::kRecords) {
         hit(Limit::kMemory, path);
         return false;
     }
@@ -345,7 +471,7 @@ public:
     /// After an error, the caller discards the transaction and its changes of the overlay.
     ErrorCode add(RequestedOperation& operation) {
         if (!is_keeper(operation.op)) return add_plain(operation);
-        const auto error = add_effects(operation);
+        const auto error = preparer_.noting_refusal(add_effects(operation), operation);
         if (error != ErrorCode::kOk) return error;
         put(wire::SubTxn{OpCode::kCheck, wire::encoded(wire::CheckTxn{kRootPath, -1})}, txn_);
         ++count_;
@@ -399,6 +525,7 @@ ErrorCode MultiPreparer::add_effects(RequestedOperation& operation) {
     using enum wire::ErrorCode;
     auto& request = operation.request;
     if (!valid_path(requested_path(operation))) return kBadArguments;
+    if (!preparer_.admits(permission_for(operation.op), requested_path(operation))) return kNoAuth;
     switch (operation.op) {
         case OpCode::kCheckNotExists: return check_not_exists(std::get<wire::VersionedRequest>(request));
         case OpCode::kCheckStat: return check_stat(std::get<wire::CheckStatRequest>(request));
@@ -436,7 +563,8 @@ ErrorCode MultiPreparer::check_stat(const wire::CheckStatRequest& request) {
 ErrorCode MultiPreparer::remove_recursive(const wire::RemoveRecursiveRequest& request, std::size_t bytes_after) {
     constexpr std::int64_t kCheckBytes = 17;
     if (special_path(request.path)) return ErrorCode::kBadArguments;
-    if (!parent_permits(wire::kDelete, request.path)) return ErrorCode::kNoAuth;
+    if (!parent_permits(wire::kDelete, request.path) || !preparer_.admits_all_below(wire::kDelete, request.path))
+        return ErrorCode::kNoAuth;
     if (!overlay_.find(request.path)) return ErrorCode::kOk;
     const auto space = static_cast<std::int64_t>(end_max_ - txn_.size() - 2 * bytes_after) - kCheckBytes;
     SubtreeBudget budget{.nodes = removable_nodes_, .path_bytes = space};
@@ -500,6 +628,7 @@ ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t e
         if (const auto error = multi.add((*operations)[i]); error != ErrorCode::kOk) {
             overlay.rollback();
             preparer.prepared().growth_bytes = 0;
+            preparer.prepared().changes_tenants = false;
             txn.resize(begin);
             put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
@@ -517,7 +646,7 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     const auto pending_paths = overlay_.size();
     put_header(is_keeper(op) ? OpCode::kMulti : op, context, txn);
     overlay_.begin(context.zxid);
-    OperationPreparer preparer(state_, overlay_, options_, context);
+    OperationPreparer preparer(state_, overlay_, options_, objection_, context);
     const auto end_max = begin + std::min(options_.txn_bytes_max, context.txn_bytes_max);
     auto error = op == OpCode::kMulti ? put_multi(preparer, overlay_, end_max, body, txn)
                  : is_keeper(op)      ? put_keeper_operation({preparer, overlay_, txn, end_max}, op, body)
@@ -536,6 +665,7 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     txn.resize(begin);
     prepare_error(error, context, txn);
     prepared.growth_bytes = 0;
+    prepared.changes_tenants = false;
     return std::move(prepared);
 }
 
@@ -543,7 +673,7 @@ bool Preparer::may_reconfig(Identities identities) {
     const auto node = overlay_.find(HashedPath(kConfigPath));
     WriteContext context;
     context.identities = identities;
-    return node && OperationPreparer(state_, overlay_, options_, context).may(wire::kWrite, *node);
+    return node && OperationPreparer(state_, overlay_, options_, objection_, context).may(wire::kWrite, *node);
 }
 
 void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {

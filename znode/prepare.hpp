@@ -15,6 +15,7 @@
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
 #include "znode/overlay.hpp"
+#include "znode/tenant_changes.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -27,7 +28,7 @@ namespace zabd::znode {
 
 struct PrepareOptions {
     bool extended_types = false;  // TTL nodes
-    bool enforce_quota = false;
+    bool enforce_quota = false;   // it is while there are tenants, whatever this says
     bool check_acls = true;
     AclSchemes acl_schemes{};
     /// Of an encoded transaction. A request that needs more fails with MarshallingError.
@@ -55,14 +56,19 @@ struct WriteContext {
 };
 
 struct Prepared {
-    std::uint64_t growth_bytes = 0;  // of the state's memory, at most, when the transaction is applied
-    std::optional<Limit> limit{};    // that the request has run into. Only kSoftQuota does not make it fail
-    std::string path{};              // of the operation that did, if one did
+    std::uint64_t growth_bytes = 0;             // of the state's memory, at most, when the transaction is applied
+    std::optional<Limit> limit{};               // that the request has run into. Only kSoftQuota does not make it fail
+    std::string path{};                         // of the operation that did, or that was refused
+    std::optional<wire::Permission> refused{};  // an operation has failed with NoAuth, and needed this
+    std::string tenant_fault{};                 // why the record of a tenant was refused
+    /// The tenants are not in the overlay, so nothing else may be prepared until this transaction is applied.
+    bool changes_tenants = false;
 };
 
 class Preparer {
 public:
-    Preparer(const State& state, PrepareOptions options) : state_(state), overlay_(state), options_(options) {}
+    Preparer(const State& state, PrepareOptions options, TenantObjection objection = {})
+        : state_(state), overlay_(state), options_(options), objection_(std::move(objection)) {}
 
     /// Appends the transaction for a create*, delete, setData, setACL, multi, deleteContainer or a write of wire/keeper.hpp to `txn`.
     /// deleteContainer is for the reaper only, with a PathRequest as body; the core refuses it from clients.
@@ -93,6 +99,7 @@ private:
     const State& state_;
     Overlay overlay_;
     PrepareOptions options_;
+    TenantObjection objection_;
 };
 
 }  // namespace zabd::znode

@@ -121,13 +121,15 @@ void Quotas::check_invariants(const Tree& tree) const {
     ZABD_ASSERT(recounted.usage_of_ == usage_of_);
 }
 
-QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta) {
+QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta,
+                         QuotaDelta in_flight) {
     const auto quota_path = quotas.covering(path);
     if (!quota_path) return QuotaExcess::kNone;
     const Node* limits = tree.find(limits_path(*quota_path));
     if (!limits) return QuotaExcess::kNone;
     const auto limit = parse_quota(limits->data.view());
-    const auto usage = quotas.usage(tree, *quota_path);
+    auto usage = quotas.usage(tree, *quota_path);
+    usage += in_flight;
     const auto exceeds = [&](std::int64_t count_max, std::int64_t bytes_max) {
         return (delta.count != 0 && count_max >= 0 && usage.count + delta.count > count_max) ||
                (delta.bytes != 0 && bytes_max >= 0 && usage.bytes + delta.bytes > bytes_max);

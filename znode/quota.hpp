@@ -82,8 +82,9 @@ private:
     PathTrie paths_;  // of usage_of_
 };
 
-/// Which limit `delta` at `path` would exceed. Proposals in flight are not counted.
+/// Which limit `delta` at `path` would exceed, after `in_flight` has been added to the usage.
 enum class QuotaExcess : std::uint8_t { kNone, kSoft, kHard };
-[[nodiscard]] QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta);
+[[nodiscard]] QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta,
+                                       QuotaDelta in_flight = {});
 
 }  // namespace zabd::znode

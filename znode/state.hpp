@@ -1,9 +1,10 @@
-// The replicated state except the sessions: the tree, its ACL lists and its quotas.
+// The replicated state except the sessions: the tree, its ACL lists, its quotas and its tenants.
 #pragma once
 
 #include "base/state_images.hpp"
 #include "znode/acl_table.hpp"
 #include "znode/quota.hpp"
+#include "znode/tenants.hpp"
 #include "znode/tree.hpp"
 
 #include <cstdint>
@@ -12,13 +13,14 @@ namespace zabd::znode {
 
 struct State {
     State();  // new: the built-in nodes only
-    /// Recovered. Counts the users of each ACL list, finds the quotas in the tree and counts their usage. The tree has
+    /// Recovered. Counts the users of each ACL list, and finds the tenants and the quotas, with their usage. The tree has
     /// a root, and the table has all ACL lists that the tree uses.
     State(AclTable acls_restored, Tree tree_restored);
 
     AclTable acls;
     Tree tree;
     Quotas quotas;
+    Tenants tenants;
 
     /// The whole state, as images in order of ids: the start of a checkpoint. The caller adds zxid and sessions.
     [[nodiscard]] StateImages images() const;

@@ -31,6 +31,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace zabd::znode {
@@ -41,54 +42,69 @@ enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRec
 ///
 /// New subtrees are counted in slices, while the table may change. Until that is done their counts are too low.
 ///
-/// Bounds    Each change looks at every chosen subtree. There are none unless an operator has set such a limit.
+/// Bounds    A change costs the length of its path, however many subtrees there are.
 class SubtreeCounts {
 public:
     using Tops = std::set<std::string>;
 
     /// From now on these subtrees are counted.
     void choose(const Tops& tops) {
-        std::erase_if(counts_, [&](const auto& entry) { return !tops.contains(entry.first); });
-        for (const auto& top : tops) counts_.try_emplace(top, Count{0, 0});
-        behind_ = std::ranges::any_of(counts_, is_partial);
+        auto former = std::exchange(*this, {});
+        for (const auto& top : tops) {
+            const auto known = former.places_.find(top);
+            const bool whole = known != former.places_.end() && former.is_whole(former.counts_[known->second]);
+            const auto place = static_cast<std::uint32_t>(counts_.size());
+            counts_.push_back({whole ? former.counts_[known->second].entries : 0, !whole});
+            places_.emplace(top, place);
+            tops_.add(top, place);
+            if (!whole) slots_counted_ = 0;
+        }
     }
-    [[nodiscard]] bool is_behind() const { return behind_; }
-    /// Counts up to `max` of the table's `slots` for a new subtree. at(slot) returns a path and its number of entries.
+    [[nodiscard]] bool is_behind() const { return slots_counted_ != kAllSlots; }
+    /// Counts up to `max` of the table's `slots` for the new subtrees. at(slot) returns a path and its number of entries.
     void catch_up(std::size_t slots, std::size_t max, auto&& at) {
-        if (!behind_) return;
-        auto& [top, count] = *std::ranges::find_if(counts_, is_partial);
-        ZABD_ASSERT(count.slots <= slots);
-        for (; count.slots < slots && max != 0; ++count.slots, --max)
-            if (const auto [path, entries] = at(count.slots); is_at_or_below(path, top)) count.entries += entries;
-        if (count.slots == slots) count.slots = kAllSlots;
-        behind_ = std::ranges::any_of(counts_, is_partial);
+        if (!is_behind()) return;
+        ZABD_ASSERT(slots_counted_ <= slots);
+        for (; slots_counted_ < slots && max != 0; ++slots_counted_, --max) {
+            const auto [path, entries] = at(slots_counted_);
+            tops_.for_each_covering(path, [&](std::string_view, std::uint32_t place) {
+                if (counts_[place].is_new) counts_[place].entries += entries;
+            });
+        }
+        if (slots_counted_ == slots) slots_counted_ = kAllSlots;
     }
 
     void add(std::size_t slot, std::string_view path) {
-        for (auto& [top, count] : counts_)
-            if (slot < count.slots && is_at_or_below(path, top)) ++count.entries;
+        for_each_counting(slot, path, [](Count& count) { ++count.entries; });
     }
     void remove(std::size_t slot, std::string_view path) {
-        for (auto& [top, count] : counts_) {
-            if (slot >= count.slots || !is_at_or_below(path, top)) continue;
+        for_each_counting(slot, path, [](Count& count) {
             ZABD_ASSERT(count.entries != 0);
             --count.entries;
-        }
+        });
     }
     /// `top` must have been chosen.
-    [[nodiscard]] std::size_t in(const std::string& top) const { return counts_.at(top).entries; }
+    [[nodiscard]] std::size_t in(const std::string& top) const { return counts_[places_.at(top)].entries; }
 
 private:
     static constexpr std::size_t kAllSlots = SIZE_MAX;
     struct Count {
         std::size_t entries;
-        std::size_t slots;  // those before this one are counted
+        bool is_new;  // at the last choose(), so it has only the slots before slots_counted_
     };
-    using Counts = std::map<std::string, Count>;
-    static bool is_partial(const Counts::value_type& entry) { return entry.second.slots != kAllSlots; }
 
-    Counts counts_;
-    bool behind_ = false;
+    [[nodiscard]] bool is_whole(const Count& count) const { return !count.is_new || !is_behind(); }
+    void for_each_counting(std::size_t slot, std::string_view path, auto&& visit) {
+        if (counts_.empty()) return;
+        tops_.for_each_covering(path, [&](std::string_view, std::uint32_t place) {
+            if (!counts_[place].is_new || slot < slots_counted_) visit(counts_[place]);
+        });
+    }
+
+    std::vector<Count> counts_;
+    std::map<std::string, std::uint32_t> places_;  // this and the next: of each subtree in counts_
+    PathTrie tops_;
+    std::size_t slots_counted_ = kAllSlots;
 };
 
 class Watches {

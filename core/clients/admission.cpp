@@ -85,7 +85,7 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
     if (is_write(request->header.op)) {
         if (lock_delay_.holds(client.id, *request) || !may_write(client, request->header.op, frame.size()))
             return false;
-    } else if (!client.pending.empty() || replies_.buffers().are_short() || limiter_.any()) {
+    } else if (!client.pending.empty() || replies_.buffers().are_short() || limiter_.counts_bytes()) {
         size = size_of(*request, core_, client);
         if (!may_answer(client, *request, size)) return false;
     }

@@ -17,7 +17,7 @@ constexpr std::size_t kPageBytes = 256 << 10;
 
 wire::ChildSummary child_summary(const ReadContext& context, const znode::Node& child) {
     using enum wire::ChildSummary::Kind;
-    if (!context.permits(child)) return {};
+    if (!context.permits_child(child)) return {};
     const bool plain = child.owner() == znode::kPersistentOwner && child.acl == AclId::kOpen && child.aversion() == 0;
     const auto list_bytes = std::min<std::uint64_t>(context.state.tree.store().child_list_bytes(child), INT32_MAX);
     return {plain ? kPlain : kOther, static_cast<std::int32_t>(child.child_count()),

@@ -15,6 +15,7 @@
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/opcodes.hpp"
+#include "znode/tenants.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -214,6 +215,7 @@ struct Client {
     /// Transactions up to this zxid belong to the session's earlier connections, not to this one.
     Zxid attached_at;
     std::vector<wire::Id> identities;
+    mutable znode::TenantGate gate;
     mutable Bytes audit_user;  // a cache of Audited::user. Set it to null when the identities change
     bool dropped = false;      // a request was ignored, because the session's end had been proposed
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
@@ -232,6 +234,11 @@ struct Client {
 
     [[nodiscard]] std::size_t queued() const { return pending.size() + held.size(); }
     [[nodiscard]] bool wants_turn() const { return !held.empty() || unsent.has_events() || !due_feeds.empty(); }
+    /// Whether the tenants allow it at this path. `permissions` are this client's.
+    [[nodiscard]] bool is_admitted(const znode::Tenants& tenants, std::string_view path,
+                                   znode::Permissions& permissions, std::int32_t wanted = wire::kRead) const {
+        return tenants.empty() || gate.at(tenants, path, permissions).allows(wanted);
+    }
     /// The first `max` identities without their secrets, such as "sasl:bob".
     [[nodiscard]] std::vector<std::string> identity_names(std::size_t max) const;
     [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {

@@ -290,8 +290,12 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
     lock_queues_.applied(applied);
+    const auto& tenants = core_.machine().state().tenants;
+    const bool changes_tenants = tenants.changed_at() == header.zxid;
+    if (changes_tenants) lock_queues_.drop_all();
     if (lock_queues_.has_events()) queue_lock_events(applied.before);
-    if (std::ranges::count(core_.machine().changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
+    if (changes_tenants ||
+        std::ranges::count(core_.machine().changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         limiter_.reload_rules(out);
     if (applied.complete) {
         auto* opened = order_.answer_write(header, out);

@@ -63,7 +63,9 @@ void EventQueues::add_event(const znode::Trigger& trigger, Zxid before, Zxid zxi
     }
     wire::FrameWriter writer(open_->frames);
     const auto size = write_event(trigger.type, trigger.path, zxid, writer);
-    open_->events.push_back({writer.begin(), size, acl});
+    // When the tenants change, all waits for locks end, also those that would be refused now.
+    const bool ends_wait = trigger.type == wire::kPlaceChanged;
+    open_->events.push_back({writer.begin(), size, acl, ends_wait ? 0 : trigger.path.size()});
     count(size + sizeof(Fanout::Event));
 }
 
@@ -147,10 +149,14 @@ std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
     const auto begin = bytes.size();
     std::size_t frames = 0;
     znode::Permissions permissions(client.identities);
+    const auto& tenants = core_.machine().state().tenants;
     for (const auto index : chosen_) {
         // A client that may not read the node gets no event. Its one-shot watch is used up all the same.
         const auto& event = fanout->events[index];
         if (event.acl && !permissions.allow(*event.acl, wire::kRead)) continue;
+        const std::string_view path(fanout->frames.data() + event.begin + event.size - event.path_size,
+                                    event.path_size);
+        if (!client.is_admitted(tenants, path, permissions)) continue;
         bytes.append(fanout->frames, event.begin, event.size);
         ++frames;
     }

@@ -41,6 +41,7 @@ struct Fanout {
         std::size_t begin = 0;  // in `frames`
         std::size_t size = 0;
         const wire::AclList* acl = nullptr;  // decides who may see it; nullptr: everyone may
+        std::size_t path_size = 0;           // the path ends the frame. 0: the tenants need not be asked
     };
     struct Link {
         std::uint32_t event = 0;

@@ -21,6 +21,21 @@ bool is_free(wire::OpCode op) {
     return op == kPing || op == kAuth || op == kSasl || op == kCloseSession || op == kSetWatches || op == kSetWatches2;
 }
 
+std::string subtree_rule_name(const znode::Tenant& tenant) { return "of tenant " + tenant.name; }
+std::string sessions_rule_name(const znode::Tenant& tenant) { return "for the sessions of tenant " + tenant.name; }
+
+znode::LimitRules rules_of(const znode::Tenants& tenants) {
+    using Of = znode::LimitRule::Of;
+    znode::LimitRules rules;
+    tenants.for_each([&](const znode::Tenant& tenant) {
+        auto limits = tenant.limits;
+        if (const auto sessions = std::exchange(limits.sessions, std::nullopt))
+            rules[sessions_rule_name(tenant)] = {{.sessions = sessions}, Of::kIdentity, {}};
+        if (limits != znode::Limits{}) rules[subtree_rule_name(tenant)] = {limits, Of::kSubtree, tenant.subtree};
+    });
+    return rules;
+}
+
 }  // namespace
 
 // --- rules -----------------------------------------------------------------------------------------------------------
@@ -30,7 +45,10 @@ void Limiter::reload_rules(Outputs& out) {
     if (!core_.machine().is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
     const auto* node = core_.machine().state().tree.find(znode::kLimitsPath);
     const std::pair source(core_.machine().replacements(), node ? node->mzxid() : kZxidUnknown);
-    if (std::exchange(source_, source) == source) return;
+    const auto& tenants = core_.machine().state().tenants;
+    if (source_ == source && edition_ == tenants.edition()) return;
+    edition_ = tenants.edition();
+    if (std::exchange(source_, source) == source) return set_rules(rules_, rules_of(tenants));
     auto [rules, fault] = znode::parse_limit_rules(node ? node->data.view() : std::string_view());
     if (fault)
         core_.log(Event::Kind::kWarning, "a rule in " + std::string(znode::kLimitsPath) + " has no effect: " + *fault,
@@ -38,10 +56,16 @@ void Limiter::reload_rules(Outputs& out) {
     rules.insert(core_.options.limit_rules.begin(), core_.options.limit_rules.end());
     if (rules != rules_)
         core_.log(Event::Kind::kPeer, "tenant limits are in force: rules=" + std::to_string(rules.size()), out);
-    set_rules(std::move(rules));
+    set_rules(std::move(rules), rules_of(tenants));
 }
 
-void Limiter::set_rules(znode::LimitRules rules) {
+const znode::LimitRules::value_type* Limiter::rule_named(const std::string& name) const {
+    const auto& rules = name.contains(' ') ? of_records_ : rules_;
+    const auto found = rules.find(name);
+    return found == rules.end() ? nullptr : &*found;
+}
+
+void Limiter::set_rules(znode::LimitRules rules, znode::LimitRules of_records) {
     // Clients that wait for the former rates ask again at once.
     std::set<std::pair<Instant, ConnectionId>> woken;
     for (const auto& [time, connection] : sleepers_) woken.emplace(Instant{}, connection);
@@ -49,15 +73,21 @@ void Limiter::set_rules(znode::LimitRules rules) {
     memberships_.clear();
     subtrees_.clear();
     const auto former_accounts = std::exchange(accounts_, {});
-    const auto former_rules = std::exchange(rules_, std::move(rules));  // former_accounts point into them
+    // former_accounts point into these.
+    const auto former_rules = std::exchange(rules_, std::move(rules));
+    const auto former_of_records = std::exchange(of_records_, std::move(of_records));
 
     znode::SubtreeCounts::Tops with_watches;
-    for (const auto& named : rules_) {
-        const auto& [name, rule] = named;
-        if (rule.of != znode::LimitRule::Of::kSubtree) continue;
-        subtrees_.push_back(&accounts_.try_emplace({name, {}}, Account{&named}).first->second);
-        if (rule.watches) with_watches.insert(rule.tenant);
-    }
+    counts_bytes_ = false;
+    for (const auto* source : {&rules_, &of_records_})
+        for (const auto& named : *source) {
+            const auto& [name, rule] = named;
+            counts_bytes_ = counts_bytes_ || rule.bytes;
+            if (rule.of != znode::LimitRule::Of::kSubtree) continue;
+            auto& account = accounts_.try_emplace({name, {}}, Account{&named}).first->second;
+            if (source == &rules_) subtrees_.push_back(&account);
+            if (rule.watches) with_watches.insert(rule.tenant);
+        }
     watches_.count_in(with_watches);
     if (!any()) return;
     for (const auto& [id, client] : clients_) {
@@ -66,9 +96,9 @@ void Limiter::set_rules(znode::LimitRules rules) {
         join(client);
     }
     for (const auto& [key, former] : former_accounts) {
-        const auto named = rules_.find(key.first);
-        if (named == rules_.end() || named->second != former.limits()) continue;
-        auto& account = accounts_.try_emplace(key, Account{&*named}).first->second;
+        const auto* named = rule_named(key.first);
+        if (!named || named->second != former.limits()) continue;
+        auto& account = accounts_.try_emplace(key, Account{named}).first->second;
         account.requests = former.requests;
         account.bytes = former.bytes;
     }
@@ -123,20 +153,32 @@ Limiter::Membership& Limiter::join(const Client& client) {
     membership.identities = client.identities.size();
     membership.super = super;
     if (super) return membership;
-    for (const auto& named : rules_) {
-        for (auto& tenant : znode::tenants_of(named.second, client.identities)) {
-            auto& account = accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second;
-            ZABD_ASSERT(!account.is_subtree());
-            if (!account.members.insert(client.id).second) continue;
-            membership.accounts.push_back(&account);
-            if (membership.counted) ++account.sessions;
-            account.watches_bound += watches_.count_of(client.id);
-            // A session that reconnects brings its ephemerals, and which one it is may not be known yet.
-            if (!membership.is_new || membership.counted)
-                account.ephemerals_bound = std::max(account.ephemerals_bound, account.limits().ephemerals.value_or(0));
-        }
+    for (const auto& named : rules_)
+        for (auto& tenant : znode::tenants_of(named.second, client.identities))
+            join_account(client, membership,
+                         accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second);
+    if (of_records_.empty()) return membership;
+    membership.subtrees.clear();
+    znode::Permissions permissions(client.identities);
+    for (const auto* tenant : core_.machine().state().tenants.admitting(client.identities)) {
+        if (const auto subtree = accounts_.find({subtree_rule_name(*tenant), {}}); subtree != accounts_.end())
+            membership.subtrees.push_back(&subtree->second);
+        const auto* named = tenant->limits.sessions ? rule_named(sessions_rule_name(*tenant)) : nullptr;
+        if (named && (znode::granted(*tenant, permissions) & wire::kWrite) != 0)
+            join_account(client, membership, accounts_.try_emplace({named->first, {}}, Account{named}).first->second);
     }
     return membership;
+}
+
+void Limiter::join_account(const Client& client, Membership& membership, Account& account) {
+    ZABD_ASSERT(!account.is_subtree());
+    if (!account.members.insert(client.id).second) return;
+    membership.accounts.push_back(&account);
+    if (membership.counted) ++account.sessions;
+    account.watches_bound += watches_.count_of(client.id);
+    // A session that reconnects brings its ephemerals, and which one it is may not be known yet.
+    if (!membership.is_new || membership.counted)
+        account.ephemerals_bound = std::max(account.ephemerals_bound, account.limits().ephemerals.value_or(0));
 }
 
 void Limiter::leave(ConnectionId connection) {
@@ -158,11 +200,19 @@ void Limiter::leave(ConnectionId connection) {
     memberships_.erase(found);
 }
 
-bool Limiter::all_accounts(const Client& client, auto&& visit) {
-    const auto& membership = memberships_[client.id];
-    const auto holds = [&](Account* account) { return visit(*account); };
-    return membership.super ||
-           (std::ranges::all_of(membership.accounts, holds) && std::ranges::all_of(subtrees_, holds));
+bool Limiter::all_accounts(const Membership& membership, auto&& visit) {
+    if (membership.super) return true;
+    for (const auto* accounts : {&membership.accounts, &membership.subtrees, &std::as_const(subtrees_)})
+        for (auto* account : *accounts)
+            if (!visit(*account)) return false;
+    return true;
+}
+
+bool Limiter::covers(const Account& account, const Client& client, std::string_view path) const {
+    if (!account.is_subtree()) return true;
+    znode::Permissions permissions(client.identities);
+    return !path.empty() && znode::is_at_or_below(path, account.limits().tenant) &&
+           client.is_admitted(core_.machine().state().tenants, path, permissions);
 }
 
 // --- rates -----------------------------------------------------------------------------------------------------------
@@ -182,7 +232,7 @@ bool Limiter::admits_request(const Client& client, const Request& request, std::
     const auto now = core_.now.monotonic;
     auto& membership = join(client);
     const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
-    if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
+    if (!membership.passes_at) membership.passes_at = charge(client, membership, request, answer_bytes, out);
     if (now >= *membership.passes_at || overdue) {
         skip_throttle(client.id);
         return true;
@@ -195,8 +245,7 @@ bool Limiter::admits_request(const Client& client, const Request& request, std::
 }
 
 bool Limiter::would_delay(const Client& client, const Request& request, Outputs& out) {
-    join(client);
-    return charge(client, request, std::nullopt, out) > core_.now.monotonic;
+    return charge(client, join(client), request, std::nullopt, out) > core_.now.monotonic;
 }
 
 void Limiter::skip_throttle(ConnectionId connection) {
@@ -205,8 +254,8 @@ void Limiter::skip_throttle(ConnectionId connection) {
     membership.passes_at.reset();
 }
 
-Instant Limiter::charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
-                        Outputs& out) {
+Instant Limiter::charge(const Client& client, const Membership& membership, const Request& request,
+                        std::optional<std::size_t> answer_bytes, Outputs& out) {
     const auto now = core_.now.monotonic;
     const auto operations = operations_of(request.header.op, request.body);
     auto passes_at = now;
@@ -215,11 +264,9 @@ Instant Limiter::charge(const Client& client, const Request& request, std::optio
         if (due > now) out.items.emplace_back(client.hit(limit, account.rule->first));
         passes_at = std::max(passes_at, due);
     };
-    all_accounts(client, [&](Account& account) {
+    all_accounts(membership, [&](Account& account) {
         const auto& limits = account.limits();
-        const auto inside = [&](const Operation& one) {
-            return !one.path.empty() && znode::is_at_or_below(one.path, limits.tenant);
-        };
+        const auto inside = [&](const Operation& one) { return covers(account, client, one.path); };
         const auto count = account.is_subtree() ? static_cast<std::size_t>(std::ranges::count_if(operations, inside))
                                                 : std::max<std::size_t>(operations.size(), 1);
         if (count == 0) return true;
@@ -231,9 +278,9 @@ Instant Limiter::charge(const Client& client, const Request& request, std::optio
 }
 
 void Limiter::charge_bytes(const Client& client, std::string_view path, std::size_t bytes) {
-    all_accounts(client, [&](Account& account) {
+    all_accounts(join(client), [&](Account& account) {
         const auto& limits = account.limits();
-        if (limits.bytes && (!account.is_subtree() || znode::is_at_or_below(path, limits.tenant)))
+        if (limits.bytes && covers(account, client, path))
             account.bytes.reserve(core_.now.monotonic, bytes, *limits.bytes);
         return true;
     });
@@ -247,9 +294,10 @@ std::optional<ConnectionId> Limiter::next_woken() {
 // --- watches and ephemerals ------------------------------------------------------------------------------------------
 
 bool Limiter::admits_watch(const Client& client, std::string_view path, Outputs& out) {
-    const bool admitted = all_accounts(client, [&](Account& account) {
+    if (!any()) return true;
+    const bool admitted = all_accounts(join(client), [&](Account& account) {
         const auto& limits = account.limits();
-        if (!limits.watches || (account.is_subtree() && !znode::is_at_or_below(path, limits.tenant))) return true;
+        if (!limits.watches || !covers(account, client, path)) return true;
         if (watches_of(account) < *limits.watches) return true;
         out.items.emplace_back(client.hit(Limit::kWatches, account.rule->first));
         return false;
@@ -276,11 +324,9 @@ bool Limiter::charge_ephemerals(const Client& client, const Request& request, Ou
     const auto paths = znode::requested_ephemerals(request.header.op, request.body);
     if (paths.empty()) return true;
     std::vector<Membership::InFlight> charges;
-    const bool admitted = all_accounts(client, [&](Account& account) {
+    const bool admitted = all_accounts(join(client), [&](Account& account) {
         const auto& limits = account.limits();
-        const auto inside = [&](std::string_view path) {
-            return !account.is_subtree() || znode::is_at_or_below(path, limits.tenant);
-        };
+        const auto inside = [&](std::string_view path) { return covers(account, client, path); };
         const auto more = limits.ephemerals ? static_cast<std::uint64_t>(std::ranges::count_if(paths, inside)) : 0;
         if (more == 0) return true;
         charges.push_back({request.header.xid, &account, more});

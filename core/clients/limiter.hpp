@@ -1,6 +1,7 @@
-// The limits of tenants (znode/limit_rules.hpp), as this server enforces them on its own clients.
+// The limits of tenants and of rules (znode/limit_rules.hpp), as this server enforces them on its own clients.
 //
-// Source    Options::limit_rules, and the node znode::kLimitsPath, which is replicated like any other.
+// Source    Options::limit_rules, the node znode::kLimitsPath, and the tenants' records. A record counts as a rule for its
+//           subtree, and as one for the sessions of its writers.
 // Rules     - Each member counts its own clients, so no request waits for another member, and any leader will do. Only
 //             the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
 //           - A rate limit throttles a client: its request waits. A tenant may use a second's worth at once. Each
@@ -10,7 +11,8 @@
 //           - At the limit, a request for one more watch or ephemeral fails. A new rule removes no existing ones.
 //           - A session is checked at its first request after authentication, because only then is its tenant known. A
 //             session that reconnects is always let in: the loss of a member must not cost sessions.
-//           - Super users belong to no tenant, so that an operator can always change the rules.
+//           - A request that a tenant does not admit uses up no limit of a subtree.
+//           - Super users have no limits, so that an operator can always change the rules.
 // Bounds    Without rules, a request costs only any(). A tenant's watches and ephemerals are added up over its connections
 //           only when an upper bound has reached the limit.
 #pragma once
@@ -42,9 +44,11 @@ public:
     Limiter(const CoreView& core, const ClientMap& clients, znode::Watches& watches)
         : core_(core), clients_(clients), watches_(watches) {}
 
-    [[nodiscard]] bool any() const { return !rules_.empty(); }
+    [[nodiscard]] bool any() const { return !rules_.empty() || !of_records_.empty(); }
+    /// False: no `answer_bytes` are needed.
+    [[nodiscard]] bool counts_bytes() const { return counts_bytes_; }
     [[nodiscard]] const znode::LimitRules& rules() const { return rules_; }
-    /// Notices new rules. Call it with each batch, and when their node or the whole tree has changed.
+    /// Notices new rules. Call it with each batch, and when their node, a tenant or the whole tree has changed.
     void reload_rules(Outputs& out);
 
     /// At the handshake: the client joins the tenants of the identities that it has.
@@ -104,7 +108,8 @@ private:
         std::size_t identities = 0;  // of the client, when it last joined accounts
         bool super = false;
         std::vector<Account*> accounts;
-        bool is_new = false;  // its connection has asked for a new session
+        std::vector<Account*> subtrees;  // of the tenants that admit it
+        bool is_new = false;             // its connection has asked for a new session
         bool counted = false;
         std::optional<Instant> passes_at;  // its next request is charged already, and waits until then
         Instant wakes_at{};
@@ -116,7 +121,10 @@ private:
         Ring<InFlight, 0> in_flight;
     };
 
-    void set_rules(znode::LimitRules rules);
+    void set_rules(znode::LimitRules rules, znode::LimitRules of_records);
+    /// nullptr: there is no such rule.
+    [[nodiscard]] const znode::LimitRules::value_type* rule_named(const std::string& name) const;
+    void join_account(const Client& client, Membership& membership, Account& account);
     void forget_idle_accounts();
     /// The result is valid until another client joins or leaves.
     Membership& join(const Client& client);
@@ -125,10 +133,12 @@ private:
     void release_ephemerals(const Client& client, Xid xid);
     static void count_session(Membership& membership);
     /// Returns when the request may pass. Without `answer_bytes` it is a trial, which uses nothing up.
-    [[nodiscard]] Instant charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
-                                 Outputs& out);
-    /// Calls visit(Account&) for the client's accounts and for those of all subtrees, until it returns false.
-    bool all_accounts(const Client& client, auto&& visit);
+    [[nodiscard]] Instant charge(const Client& client, const Membership& membership, const Request& request,
+                                 std::optional<std::size_t> answer_bytes, Outputs& out);
+    /// Calls visit(Account&) for the client's accounts and for those of subtrees, until it returns false.
+    bool all_accounts(const Membership& membership, auto&& visit);
+    /// Whether the account counts the client's operations at this path.
+    [[nodiscard]] bool covers(const Account& account, const Client& client, std::string_view path) const;
     [[nodiscard]] std::uint64_t watches_of(Account& account) const;
     [[nodiscard]] std::uint64_t ephemerals_of(Account& account, std::uint64_t more) const;
 
@@ -137,11 +147,14 @@ private:
     znode::Watches& watches_;
 
     znode::LimitRules rules_;
+    znode::LimitRules of_records_;  // their names have a blank, so no other rule has them
+    bool counts_bytes_ = false;
+    znode::Tenants::Edition edition_;  // of the tenants, as of_records_ were read
     /// What rules_ were read from: StateMachine::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not
     /// yet.
     std::optional<std::pair<std::uint64_t, Zxid>> source_;
     std::map<std::pair<std::string, std::string>, Account> accounts_;  // by the rule's name and the tenant
-    std::vector<Account*> subtrees_;
+    std::vector<Account*> subtrees_;                                   // of rules_
     boost::unordered_flat_map<ConnectionId, Membership> memberships_;
     std::set<std::pair<Instant, ConnectionId>> sleepers_;
     Instant sweep_at_{};

@@ -12,10 +12,6 @@ namespace {
 /// Building a shorter queue again costs less than keeping it.
 constexpr std::size_t kChildrenWorthKeeping = 16;
 
-std::string contender_path(std::string_view queue, std::string_view name) {
-    return std::string(queue == znode::kRootPath ? "" : queue).append("/").append(name);
-}
-
 }  // namespace
 
 std::optional<wire::ErrorCode> LockQueues::answer(const ReadContext& context, std::string_view body,
@@ -38,9 +34,9 @@ std::optional<wire::ErrorCode> LockQueues::answer(const ReadContext& context, st
     wire::PlaceReply reply{.place = (built ? *built : kept->second).place_of(request.name)};
     reply.waits = request.waits && reply.place.state == wire::Place::State::kBlocked && !reply.place.better_twin;
     const auto& blocker = reply.place.blocker;
-    if (reply.waits && !blocker.empty() && !context.readable(contender_path(path, blocker)).node)
+    if (reply.waits && !blocker.empty() && !context.readable(znode::child_path(path, blocker)).node)
         return wire::ErrorCode::kNoAuth;
-    if (reply.waits && !context.add_watch(contender_path(path, request.name), znode::WatchKind::kLock))
+    if (reply.waits && !context.add_watch(znode::child_path(path, request.name), znode::WatchKind::kLock))
         return wire::ErrorCode::kSystemError;
     if (built && !built->empty() && (reply.waits || parent.node->child_count() >= kChildrenWorthKeeping)) {
         bytes_ += built->bytes();
@@ -80,7 +76,7 @@ void LockQueues::follow(const znode::Trigger& trigger) {
     auto& [path, queue] = *found;
     const auto name = znode::base_name(trigger.path);
     const auto notify = [&](wire::EventType type, const std::vector<std::string_view>& names) {
-        for (const auto each : names) events_.push_back({type, contender_path(found->first, each)});
+        for (const auto each : names) events_.push_back({type, znode::child_path(found->first, each)});
     };
     core_.work.add(Work::kItem);
     bytes_ -= queue.bytes();
@@ -113,7 +109,7 @@ void LockQueues::drop(Queues::iterator queue) {
 
 void LockQueues::wake_all(const Queues::value_type& queue) {
     for (const auto& contender : queue.second.contenders())
-        events_.push_back({wire::kPlaceChanged, contender_path(queue.first, contender.name)});
+        events_.push_back({wire::kPlaceChanged, znode::child_path(queue.first, contender.name)});
 }
 
 // --- events ----------------------------------------------------------------------------------------------------------

@@ -168,9 +168,9 @@ ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const
         children.push_back(&child);
         bytes += listed_bytes(read, child);
     });
-    const auto permitted = [&](const Node* child) { return context.permits(*child); };
+    const auto permitted = [&](const Node* child) { return context.permits_child(*child); };
     if ((request.with_stats || request.with_data) && !std::ranges::all_of(children, permitted))
-        return {ErrorCode::kNoAuth};
+        return {context.refuse(request.path)};
     if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
 
     const auto put_each = [&](bool wanted, auto value_of) {
@@ -219,12 +219,23 @@ ErrorCode read_unstored(const ReadContext& context, OpCode op, std::string_view 
     return ErrorCode::kOk;
 }
 
+/// Clients look at each ancestor before they create a path, so the ACL of a node above their tenant must not stop them.
+ErrorCode stat_above_own(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
+    const auto& tenants = context.state.tenants;
+    if (request.watch || !tenants.leads_to_own(request.path, wire::kRead, context.permissions) ||
+        !context.admits(request.path))
+        return ErrorCode::kNoAuth;
+    if (context.refused_path == request.path) context.refused_path.reset();
+    wire::encode(out, wire::StatReply{znode::stat_of(*context.state.tree.find(request.path))});
+    return ErrorCode::kOk;
+}
+
 }  // namespace
 
 ErrorCode exists(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
     if (request.path.find('\0') != std::string_view::npos) return ErrorCode::kBadArguments;
     const auto found = context.readable(request.path);
-    if (found.error == ErrorCode::kNoAuth) return found.error;
+    if (found.error == ErrorCode::kNoAuth) return stat_above_own(context, request, out);
     // On a missing node too.
     if (request.watch && !context.add_watch(request.path, WatchKind::kData)) return ErrorCode::kSystemError;
     if (!found.node) return read_unstored(context, OpCode::kExists, request.path, out);
@@ -278,17 +289,13 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
     return fault == kBeginsWithWrite ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
 }
 
-std::size_t answer_bytes(OpCode op, std::string_view body, const CoreContext& core,
-                         const std::function<void(const Node&)>& visit) {
-    const auto& state = core.machine().state();
+std::size_t answer_bytes(OpCode op, std::string_view body, const znode::State& state,
+                         const std::function<const Node*(std::string_view)>& find) {
     ResultSizes sizes(state);
     std::size_t bytes = 0;
     const auto add = [&](const NodeRead& read) {
         bytes += kStatAndHeaderBytes;
-        const auto* node = state.tree.find(read.request.path);
-        if (!node) return;
-        bytes += sizes.of(read, *node);
-        visit(*node);
+        if (const auto* node = find(read.request.path)) bytes += sizes.of(read, *node);
     };
     if (op == OpCode::kMultiRead) return for_each_read(body, add) == BatchFault::kNone ? bytes : 0;
     wire::Decoder in(body);

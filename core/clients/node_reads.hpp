@@ -24,8 +24,8 @@ wire::ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& re
 ReadOutcome list(const ReadContext& context, wire::OpCode op, std::string_view body, wire::Encoder& out);
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out);
 
-/// The most that the answer to a multiRead or a listWithContents would take now. `visit` gets each node that it names.
-[[nodiscard]] std::size_t answer_bytes(wire::OpCode op, std::string_view body, const CoreContext& core,
-                                       const std::function<void(const znode::Node&)>& visit);
+/// The most that the answer to a multiRead or a listWithContents would take now. `find` gives each node that it names.
+[[nodiscard]] std::size_t answer_bytes(wire::OpCode op, std::string_view body, const znode::State& state,
+                                       const std::function<const znode::Node*(std::string_view)>& find);
 
 }  // namespace zabd::core

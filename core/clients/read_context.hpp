@@ -10,6 +10,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace zabd::core {
@@ -33,18 +35,33 @@ struct ReadContext {
     const znode::State& state;
     ClientWatches& watches;
     Client& client;
-    znode::Permissions& permissions;  // of that client
-    Outputs& out;                     // has the reply, and the limits that it hits
-    std::size_t reply_bytes_max = 0;  // for a listing or a multiRead
+    znode::Permissions& permissions;                    // of that client
+    Outputs& out;                                       // has the reply, and the limits that it hits
+    std::size_t reply_bytes_max = 0;                    // for a listing or a multiRead
+    mutable std::optional<std::string> refused_path{};  // the first, for the log
 
+    /// Whether the tenants allow it. Ask before anything that depends on the node.
+    [[nodiscard]] bool admits(std::string_view path, std::int32_t wanted = wire::kRead) const {
+        return client.is_admitted(state.tenants, path, permissions, wanted);
+    }
+    [[nodiscard]] wire::ErrorCode refuse(std::string_view path) const {
+        if (!refused_path) refused_path = path;
+        return wire::ErrorCode::kNoAuth;
+    }
+    /// For a child of a readable node.
+    [[nodiscard]] bool permits_child(const znode::Node& child) const {
+        return permits(child) && !state.tenants.bars(state.tree, child, client.identities);
+    }
+    /// Whether the ACL allows it.
     [[nodiscard]] bool permits(const znode::Node& node, std::int32_t wanted = wire::kRead) const {
         return node.acl == AclId::kOpen || !core.options.prepare.check_acls ||
                permissions.allow(state.acls.list(node.acl), wanted);
     }
     [[nodiscard]] Readable readable(std::string_view path, std::int32_t wanted = wire::kRead) const {
+        if (!admits(path, wanted)) return {nullptr, refuse(path)};
         const auto* node = state.tree.find(path);
         if (!node) return {nullptr, wire::ErrorCode::kNoNode};
-        if (!permits(*node, wanted)) return {nullptr, wire::ErrorCode::kNoAuth};
+        if (!permits(*node, wanted)) return {nullptr, refuse(path)};
         return {node, wire::ErrorCode::kOk};
     }
     /// False: a limit forbids it.

@@ -1,6 +1,7 @@
 #include "core/clients/reads.hpp"
 
 #include "base/assert.hpp"
+#include "core/access_refusal.hpp"
 #include "core/clients/children_pages.hpp"
 #include "core/clients/node_reads.hpp"
 #include "core/clients/set_watches.hpp"
@@ -33,7 +34,7 @@ ErrorCode get_acl(const ReadContext& context, const wire::PathRequest& request, 
     const auto found = context.readable(request.path, wire::kRead | wire::kAdmin);
     if (!found.node) return found.error;
     const auto& list = context.state.acls.list(found.node->acl);
-    const bool is_admin = context.permits(*found.node, wire::kAdmin);
+    const bool is_admin = context.permits(*found.node, wire::kAdmin) && context.admits(request.path, wire::kAdmin);
     wire::encode(out, wire::AclReply{is_admin ? list : znode::redacted(list), znode::stat_of(*found.node)});
     return ErrorCode::kOk;
 }
@@ -41,7 +42,10 @@ ErrorCode get_acl(const ReadContext& context, const wire::PathRequest& request, 
 ErrorCode get_all_children_number(const ReadContext& context, const wire::PathRequest& request, wire::Encoder& out) {
     const auto found = context.readable(request.path);
     if (!found.node) return found.error;
-    const auto count = context.state.tree.descendant_count(*found.node);
+    const auto& [acls, tree, quotas, tenants] = context.state;
+    if (tenants.has_below(request.path)) context.core.work.add(tenants.size() * Work::kItem / 4);
+    const auto count =
+        tree.descendant_count(*found.node) - tenants.nodes_hidden_below(tree, request.path, context.permissions);
     wire::encode(out, wire::CountReply{static_cast<std::int32_t>(count)});
     return ErrorCode::kOk;
 }
@@ -57,7 +61,7 @@ ReadOutcome get_ephemerals(const ReadContext& context, const wire::NullablePathR
     znode::PathList paths(tree.store(), all ? std::string_view() : prefix);
     const auto& slots = tree.ephemerals().slots();
     for (auto at = slots.lower_bound({session, NodeId::kNone}); at != slots.end() && at->first.first == session; ++at)
-        paths.add(at->second);
+        if (context.state.tenants.empty() || context.admits(tree.path_of(tree.at(at->second)))) paths.add(at->second);
     if (!context.reserve_body(paths.encoded_bytes()))
         return {.error = ErrorCode::kSystemError, .refused_bytes = paths.encoded_bytes()};
     paths.encode(context.out.bytes);
@@ -76,6 +80,7 @@ ErrorCode who_am_i(const ReadContext& context, wire::Encoder& out) {
 ErrorCode add_persistent_watch(const ReadContext& context, const wire::AddWatchRequest& request, wire::Encoder& out) {
     const bool recursive = request.mode == wire::AddWatchMode::kPersistentRecursive;
     if (!recursive && request.mode != wire::AddWatchMode::kPersistent) return ErrorCode::kMarshallingError;
+    if (!context.admits(request.path)) return context.refuse(request.path);
     if (!context.add_watch(request.path, recursive ? WatchKind::kPersistentRecursive : WatchKind::kPersistent))
         return ErrorCode::kSystemError;
     wire::encode(out, wire::ErrorReply{});
@@ -88,6 +93,7 @@ bool known(wire::WatcherType type) {
 
 ErrorCode check_watches(const ReadContext& context, const wire::WatchesRequest& request) {
     if (!known(request.type)) return ErrorCode::kMarshallingError;
+    if (!context.admits(request.path)) return context.refuse(request.path);
     const bool there = context.watches.table().has(request.path, context.client.id, request.type);
     return there ? ErrorCode::kOk : ErrorCode::kNoWatcher;
 }
@@ -95,6 +101,8 @@ ErrorCode check_watches(const ReadContext& context, const wire::WatchesRequest& 
 ErrorCode remove_watches(const ReadContext& context, const wire::WatchesRequest& request) {
     if (!known(request.type)) return ErrorCode::kMarshallingError;
     const bool was_there = context.watches.table().remove(request.path, context.client.id, request.type);
+    if (!context.admits(request.path))
+        return context.refuse(request.path);  // it would show whether the watch has fired
     return was_there ? ErrorCode::kOk : ErrorCode::kNoWatcher;
 }
 
@@ -118,14 +126,17 @@ ReadSize size_of(const Request& request, const CoreContext& core, const Client& 
     const auto& state = core.machine().state();
     ReadSize size{.answer = kStatAndHeaderBytes, .examined = request.frame.size()};
     bool checks_acl = false;
-    const auto add_acl = [&](const Node& node) {
-        if (node.acl == AclId::kOpen) return;
-        size.examined += state.acls.encoded_bytes(node.acl);
+    znode::Permissions permissions(client.identities);
+    const auto find = [&](std::string_view path) {
+        const auto* node = client.is_admitted(state.tenants, path, permissions) ? state.tree.find(path) : nullptr;
+        if (!node || node->acl == AclId::kOpen) return node;
+        size.examined += state.acls.encoded_bytes(node->acl);
         if (!std::exchange(checks_acl, true)) size.examined += identity_bytes(client);
+        return node;
     };
     switch (const auto op = request.header.op) {
         case OpCode::kMultiRead:
-        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, core, add_acl); break;
+        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, state, find); break;
         case OpCode::kGetEphemerals: {
             const auto usage = state.tree.ephemerals().usages().of(client.session);
             size.answer += static_cast<std::size_t>(usage.path_bytes + 4 * usage.count);
@@ -139,11 +150,10 @@ ReadSize size_of(const Request& request, const CoreContext& core, const Client& 
             if (!is_read(op)) break;
             // Tenants are charged for a page afterwards.
             if (asks_for_subtree(op, request.body)) size.examined += core.options.snapshot_page_bytes;
-            if (const auto* node = state.tree.find(wire::Decoder(request.body).get_counted().value_or(""))) {
+            if (const auto* node = find(wire::Decoder(request.body).get_counted().value_or(""))) {
                 size.answer += asks_for_page(op, request.body)    ? page_bytes(*node, state.tree)
                                : asks_for_place(op, request.body) ? kPlaceBytes
                                                                   : result_bytes(op, *node, state);
-                add_acl(*node);
             }
     }
     return size;
@@ -224,6 +234,9 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
                                 : std::nullopt;
         outcome = placed ? ReadOutcome{*placed} : read(op, request.body, context, writer.encoder());
     }
+    if (context.refused_path)
+        out.items.emplace_back(refusal_event(core_.machine(), core_.options,
+                                             {client.session, client.identities, wire::kRead, *context.refused_path}));
     if (outcome.refused_bytes != 0 && op == OpCode::kMultiRead) {
         out.items.emplace_back(client.hit(Limit::kMultiReadBytes));
     } else if (outcome.refused_bytes > replies_.buffers().answer_bytes_max()) {

@@ -112,7 +112,8 @@ void WatchRestorer::replay_persistent(const znode::EventReplayBuffer& buffer) {
     if (changed_.empty() && changed_below_.empty()) return;
     for (const auto* paths : {&request_.data, &request_.exist, &request_.child})
         for (const auto path : *paths) one_shots_.try_emplace(path);
-    if (!unseen(buffer.complete_after())) return replay(buffer);
+    // Earlier events may have the names of a tenant that has been removed.
+    if (!unseen(buffer.complete_after()) && !unseen(context_.state.tenants.removed_at())) return replay(buffer);
     for (const auto path : changed_) notify_from_state(path, false);
     for (const auto path : changed_below_) notify_from_state(path, true);
 }
@@ -139,13 +140,14 @@ bool WatchRestorer::may_have_changed(std::string_view path) const {
 void WatchRestorer::replay(const znode::EventReplayBuffer& buffer) {
     const Coverage coverage(changed_, changed_below_);
     Zxid last;
-    const auto passed = buffer.for_each_after(
-        request_.relative_zxid, coverage.prefix(), [&](const znode::EventReplayBuffer::Past& past) {
-            ZABD_ASSERT(past.zxid >= last);
-            last = past.zxid;
-            if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
-                notify(past.zxid, past.type, past.path);
-        });
+    const auto passed = buffer.for_each_after(request_.relative_zxid, coverage.prefix(),
+                                              [&](const znode::EventReplayBuffer::Past& past) {
+                                                  ZABD_ASSERT(past.zxid >= last);
+                                                  last = past.zxid;
+                                                  if (coverage.covers(past.type, past.path) &&
+                                                      (!past.acl || may_read(*past.acl)) && context_.admits(past.path))
+                                                      notify(past.zxid, past.type, past.path);
+                                              });
     context_.core.work.add(passed / 2);
 }
 
@@ -203,8 +205,11 @@ void WatchRestorer::set_if_unchanged(const std::vector<wire::Text>& paths, Watch
 ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context,
                       const znode::EventReplayBuffer& buffer, const EmitEvent& emit) {
     ZABD_ASSERT(op == OpCode::kSetWatches || op == OpCode::kSetWatches2);
-    const auto request = decode(op, body);
+    auto request = decode(op, body);
     if (!request) return ErrorCode::kMarshallingError;
+    for (auto* paths :
+         {&request->data, &request->exist, &request->child, &request->persistent, &request->persistent_recursive})
+        std::erase_if(*paths, [&](std::string_view path) { return !context.admits(path); });
     const auto wanted = request->data.size() + request->exist.size() + request->child.size() +
                         request->persistent.size() + request->persistent_recursive.size();
     if (!context.watches.may_set_again(context.client, wanted, context.out)) return ErrorCode::kSystemError;

@@ -71,9 +71,11 @@ ChangeReader::Stop ChangeReader::read(const Asked& asked, FeedCursor& cursor, st
     const auto* root = state.tree.find(asked.root);
     const bool checks = core_.options.prepare.check_acls && !reads_everything(asked.identities);
     znode::Permissions permissions(asked.identities);
+    if (!state.tenants.standing_at(asked.root, permissions).allows()) return Stop::kNoAuth;
     const bool checks_root = checks && !asked.as_watch && root && root->acl != AclId::kOpen;
     if (checks_root && !permissions.allow(state.acls.list(root->acl), wire::kRead)) return Stop::kNoAuth;
 
+    skip_former_tenants(asked, cursor, entries);
     const auto end = last_change(asked.root, root);
     if (const auto stop = checks ? scout(cursor) : Stop::kComplete; stop != Stop::kComplete) return stop;
     for (std::size_t count = 0, bytes = 0; cursor.read < end; ++count) {
@@ -81,13 +83,22 @@ ChangeReader::Stop ChangeReader::read(const Asked& asked, FeedCursor& cursor, st
         if (!record) return Stop::kAwaitsLog;
         bytes += record->txn.size();
         if (count == kTransactionsPerTurn || (count != 0 && bytes > kBytesPerTurn)) return Stop::kEnough;
-        const auto header = select(*record, asked);
+        const auto header = select(*record, asked, permissions);
         if (!effects_.empty() && !asked.fits(record->txn.size())) return Stop::kNoSpace;
-        write(header, asked, checks ? &permissions : nullptr, entries);
+        write(header, asked, permissions, checks, entries);
         cursor.read = record->zxid;
     }
     cursor.read = core_.zxid_applied();
     return Stop::kComplete;
+}
+
+void ChangeReader::skip_former_tenants(const Asked& asked, FeedCursor& cursor, std::string& entries) const {
+    const auto& tenants = core_.machine().state().tenants;
+    if (cursor.read >= tenants.changed_at() || znode::is_operator(asked.identities)) return;
+    const auto settled = tenants.settled_at(asked.root);
+    if (cursor.read >= settled) return;
+    append({.type = ChangeType::kReadAgain, .zxid = settled, .time_ms = std::to_underlying(core_.now.wall)}, entries);
+    cursor.read = settled;
 }
 
 Zxid ChangeReader::last_change(std::string_view root, const znode::Node* node) const {
@@ -114,7 +125,7 @@ ChangeReader::Stop ChangeReader::scout(FeedCursor& cursor) {
     return Stop::kComplete;
 }
 
-wire::TxnHeader ChangeReader::select(const LogRecord& record, const Asked& asked) {
+wire::TxnHeader ChangeReader::select(const LogRecord& record, const Asked& asked, znode::Permissions& permissions) {
     const auto header = znode::read_effects(record.txn.view(), effects_);
     core_.work.add(Work::kItem / 4 * (1 + effects_.size()));
     std::erase_if(effects_, [&](const znode::Effect& effect) {
@@ -122,17 +133,25 @@ wire::TxnHeader ChangeReader::select(const LogRecord& record, const Asked& asked
         const bool of_list = asked.with_lists && (effect.kind == Kind::kCreate || effect.kind == Kind::kDelete);
         return !of_list || !is_in_scope(znode::parent_path(effect.path), asked.root, asked.scope.depth);
     });
+    const auto& tenants = core_.machine().state().tenants;
+    std::erase_if(effects_, [&](const znode::Effect& effect) {
+        const auto standing = tenants.standing_at(effect.path, permissions);
+        const bool of_list = effect.kind == Kind::kCreate || effect.kind == Kind::kDelete;
+        return !standing.allows() && !(of_list && effect.path.size() == standing.top_size);
+    });
     return header;
 }
 
-void ChangeReader::write(const wire::TxnHeader& header, const Asked& asked, znode::Permissions* permissions,
-                         std::string& entries) const {
+void ChangeReader::write(const wire::TxnHeader& header, const Asked& asked, znode::Permissions& permissions,
+                         bool checks_acls, std::string& entries) const {
+    const auto& state = core_.machine().state();
     const bool deletes = std::ranges::count(effects_, Kind::kDelete, &znode::Effect::kind) != 0;
     for (const auto& effect : effects_) {
         core_.work.add(Work::kItem + Work::of_bytes(effect.path.size()));
-        const auto sight = permissions ? sight_of(effect, asked.root, acl_changes_,
-                                                  {core_.machine().state(), *permissions, header.zxid, deletes})
-                                       : Sight{};
+        auto sight = checks_acls
+                         ? sight_of(effect, asked.root, acl_changes_, {state, permissions, header.zxid, deletes})
+                         : Sight{};
+        sight.value = sight.value && state.tenants.standing_at(effect.path, permissions).allows();
         const auto [verdict, doubtful] = sight.of_name;
         if (verdict == Verdict::kHidden) continue;
         const auto type = type_of(effect, sight);

@@ -60,10 +60,11 @@ private:
     [[nodiscard]] Zxid last_change(std::string_view root, const znode::Node* node) const;
     /// Lets AclChanges know all ACLs that were set after the cursor.
     [[nodiscard]] Stop scout(FeedCursor& cursor);
-    /// Leaves those of the transaction's effects in effects_ that are in the scope.
-    [[nodiscard]] wire::TxnHeader select(const LogRecord& record, const Asked& asked);
-    /// `permissions`: nullptr if the caller may read everything.
-    void write(const wire::TxnHeader& header, const Asked& asked, znode::Permissions* permissions,
+    /// If other tenants were in force after the cursor, it moves on to that change, and the caller has to read again.
+    void skip_former_tenants(const Asked& asked, FeedCursor& cursor, std::string& entries) const;
+    /// Leaves those of the transaction's effects in effects_ that are in the scope, and that no tenant hides.
+    [[nodiscard]] wire::TxnHeader select(const LogRecord& record, const Asked& asked, znode::Permissions& permissions);
+    void write(const wire::TxnHeader& header, const Asked& asked, znode::Permissions& permissions, bool checks_acls,
                std::string& entries) const;
 
     CoreContext core_;

@@ -43,7 +43,7 @@ bool Feeds::follow(Client& client, std::string_view root, const wire::SubtreeReq
     feed.owes_position = !waits;
     if (const auto* query = std::get_if<SubtreeQuery>(client.lookup.get())) feed.with_lists = query->with_lists;
     if (!client.lookup) {
-        feed.window_bytes = parts_.limiter.any() ? kTenantWindowBytes : core_.options.feed_window_bytes;
+        feed.window_bytes = parts_.limiter.counts_bytes() ? kTenantWindowBytes : core_.options.feed_window_bytes;
         feed.told_at = core_.now.monotonic;
         feed.in_silence = silence_.insert(silence_.end(), &feed);
     }
@@ -242,6 +242,12 @@ void Feeds::applied(const Applied& applied) {
             acl_changes_.note_deletion(zxid, trigger, state.acls);
         if (!feeds_.empty()) wake_for(trigger.path, trigger.type == wire::EventType::kNodeChildrenChanged);
     }
+    if (state.tenants.changed_at() == zxid)
+        for (auto& [key, feed] : feeds_) {
+            if (feed.state != Feed::State::kWaiting) continue;
+            wake(feed);
+            feed.cursor.read = applied.before;
+        }
     if (applied.header.type != wire::OpCode::kSetAcl) return;
     const auto path = state.tree.path_of(*changes.nodes.at(0).node);
     acl_changes_.note_set(zxid, path);

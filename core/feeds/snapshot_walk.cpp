@@ -21,6 +21,10 @@ bool permits(const SnapshotWalk::Page& page, const wire::AclList* acl, std::int3
     return !acl || !page.core.options.prepare.check_acls || page.permissions.allow(*acl, wanted);
 }
 
+znode::Standing standing_of(const SnapshotWalk::Page& page, std::string_view path) {
+    return page.core.machine().state().tenants.standing_at(path, page.permissions);
+}
+
 const wire::AclList* acl_of(const znode::Node& node, const znode::State& state) {
     return node.acl == AclId::kOpen ? nullptr : &state.acls.list(node.acl);
 }
@@ -54,6 +58,9 @@ auto SnapshotWalk::comes_later() const {
 BatchStatus SnapshotWalk::write(const Page& page) {
     const auto& state = page.core.machine().state();
     const auto begin = page.entries.size();
+    if (!standing_of(page, root_).allows()) return BatchStatus::kNoAuth;
+    if (state.tenants.changed_at() > position_.zxid && state.tenants.settled_at(root_) > position_.zxid)
+        return BatchStatus::kInterrupted;
     if (!levels_.empty() && !permits_all(page, std::string_view(path_).substr(0, levels_.back().path_size), levels_))
         return BatchStatus::kInterrupted;
     if (const auto* root = std::exchange(begun_, true) ? nullptr : state.tree.find(root_)) {
@@ -94,7 +101,8 @@ bool SnapshotWalk::visit(const Page& page, const FormerNode* former, NodeId id) 
     if (live && live->id != id) live = nullptr;
     ZABD_ASSERT(live || former);
     const auto* acl = former ? former->acl.get() : acl_of(*live, state);
-    wire::SubtreeNode node{wire::relative_path(root_, path_), permits(page, acl)};
+    const auto standing = standing_of(page, path_);
+    wire::SubtreeNode node{wire::relative_path(root_, path_), standing.allows() && permits(page, acl)};
     if (node.readable) {
         const auto* acl_now = live ? acl_of(*live, state) : acl;
         if (!permits(page, acl_now)) return false;
@@ -102,7 +110,8 @@ bool SnapshotWalk::visit(const Page& page, const FormerNode* former, NodeId id) 
         node.owner = former ? former->owner : live->owner();
         if (scope_.values) node.data = (former ? former->data : live->data).nullable_view();
         if (scope_.acls) node.acl = acl ? *acl : state.acls.list(AclId::kOpen);
-        if (scope_.acls && !(permits(page, acl, wire::kAdmin) && permits(page, acl_now, wire::kAdmin)))
+        if (scope_.acls && !(standing.allows(wire::kAdmin) && permits(page, acl, wire::kAdmin) &&
+                             permits(page, acl_now, wire::kAdmin)))
             node.acl = znode::redacted(node.acl);
     }
     const auto bytes = sizeof node + node.path.size() + node.data.value_or("").size();

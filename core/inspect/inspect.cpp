@@ -35,8 +35,17 @@ ConnectionStatus status_of(const Client& client) {
 
 bool Inspector::forbids(std::string_view path, std::int32_t permissions, znode::Identities identities) const {
     const auto context = WalkContext::of(core_.pipeline_, core_.options_, identities);
+    if (!is_admitted(context, path, permissions)) return true;
     const auto* node = context.state.tree.find(path);
     return node != nullptr && !has_permission(context, *node, permissions);
+}
+
+const znode::Tenants& Inspector::tenants() const { return core_.pipeline_.machine().state().tenants; }
+
+znode::AccessDecision Inspector::decide_access(std::string_view path, wire::Permission wanted,
+                                               znode::Identities identities) const {
+    const auto& state = core_.pipeline_.machine().state();
+    return znode::decide_access(state, core_.options_.prepare.check_acls, identities, wanted, path);
 }
 
 NodeAnswer Inspector::node(std::string_view path, znode::Identities identities) const {

@@ -6,7 +6,7 @@
 // Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
 //           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
 //           other watches of the same connection are removed meanwhile).
-// Rules     ACLs are checked as for a client with the given identities. Without READ permission on a node it learns
+// Rules     Tenants and ACLs are checked as for a client with the given identities. Without READ permission on a node it learns
 //           only that it exists, as the list of its parent's children shows.
 #pragma once
 
@@ -24,6 +24,7 @@
 #include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
 #include "zab/learner_status.hpp"
+#include "znode/access_decision.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/limit_rules.hpp"
@@ -131,7 +132,10 @@ public:
     [[nodiscard]] bool is_consistent() const;
     [[nodiscard]] Residence residence() const;
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities identities) const;
-    /// Whether the node exists, and its ACL gives the identities none of these permissions.
+    [[nodiscard]] const znode::Tenants& tenants() const;
+    [[nodiscard]] znode::AccessDecision decide_access(std::string_view path, wire::Permission wanted,
+                                                      znode::Identities identities) const;
+    /// Whether a tenant gives the identities none of these permissions, or the node exists and its ACL gives none.
     [[nodiscard]] bool forbids(std::string_view path, std::int32_t permissions, znode::Identities identities) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities identities) const;
     /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for

@@ -150,7 +150,8 @@ private:
         const Node* found = &root_;
         while (low < high) {
             const auto middle = (low + high + 1) / 2;
-            const auto* node = tree_.find(std::string_view(cursor.path).substr(0, ends[middle - 1]));
+            const auto path = std::string_view(cursor.path).substr(0, ends[middle - 1]);
+            const auto* node = is_admitted(context_, znode::parent_path(path)) ? tree_.find(path) : nullptr;
             if (node && id_of(*node) == cursor.ids[middle - 1]) {
                 low = middle;
                 found = node;
@@ -172,6 +173,11 @@ private:
     WalkAnswer answer_;
 };
 
+/// Such a node does not even count as hidden, which would show that it exists.
+bool is_foreign(const WalkContext& context, const Node& node) {
+    return !context.state.tenants.empty() && !is_admitted(context, context.state.tree.path_of(node));
+}
+
 std::string hidden_below(std::string_view path) {
     return std::string(path == znode::kRootPath ? "" : path) + std::string(kHiddenRest);
 }
@@ -184,7 +190,12 @@ WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, zn
             pipeline.residence() != Residence::kInMemory};
 }
 
+bool is_admitted(const WalkContext& context, std::string_view path, std::int32_t permissions) {
+    return context.state.tenants.standing_at(path, context.identities).allows(permissions);
+}
+
 bool has_permission(const WalkContext& context, const Node& node, std::int32_t permissions) {
+    if (context.state.tenants.bars(context.state.tree, node, context.identities)) return false;
     if (!context.check_acls || node.acl == AclId::kOpen) return true;
     return znode::allowed(context.state.acls.list(node.acl), permissions, context.identities);
 }
@@ -204,7 +215,9 @@ NodeView view_of(const WalkContext& context, const Node& node, bool with_data, b
     view.readable = has_permission(context, node, wire::kRead);
     if (with_acl && has_permission(context, node, wire::kRead | wire::kAdmin)) {
         const auto& list = context.state.acls.list(node.acl);
-        view.acl = has_permission(context, node, wire::kAdmin) ? list : znode::redacted(list);
+        const bool is_admin =
+            has_permission(context, node, wire::kAdmin) && is_admitted(context, view.path, wire::kAdmin);
+        view.acl = is_admin ? list : znode::redacted(list);
     }
     if (!view.readable) return view;
     view.stat = znode::stat_of(node);
@@ -217,6 +230,7 @@ NodeView view_of(const WalkContext& context, const Node& node, bool with_data, b
 NodeAnswer find_node(const WalkContext& context, std::string_view path) {
     if (context.evicted) return {.error = kTreeEvicted};
     if (!znode::valid_path(path)) return {.error = ErrorCode::kBadArguments};
+    if (!is_admitted(context, path)) return {.error = ErrorCode::kNoAuth, .node = {.path = std::string(path)}};
     const auto* node = context.state.tree.find(path);
     if (!node) return {.error = ErrorCode::kNoNode};
     NodeAnswer answer{.node = view_of(context, *node, true, true)};
@@ -246,6 +260,7 @@ WalkAnswer walk(const WalkContext& context, const WalkQuery& query, const AddNod
                           cursor->path[root_size] == '/';
         if (!ours) return refused(ErrorCode::kBadArguments);
     }
+    if (!is_admitted(context, query.below)) return refused(ErrorCode::kNoAuth);
     const auto* root = context.state.tree.find(query.below);
     if (!root) return refused(ErrorCode::kNoNode);
     if (!has_permission(context, *root, wire::kRead)) return refused(ErrorCode::kNoAuth);
@@ -255,6 +270,11 @@ WalkAnswer walk(const WalkContext& context, const WalkQuery& query, const AddNod
 // --- nodes that are found without a walk -----------------------------------------------------------------------------
 
 std::string shown_path(const WalkContext& context, std::string_view path) {
+    if (const auto standing = context.state.tenants.standing_at(path, context.identities); !standing.allows()) {
+        const auto top = path.substr(0, standing.top_size);
+        auto above = shown_path(context, znode::parent_path(top));
+        return above.ends_with(kHiddenRest) ? above : hidden_below(top);
+    }
     if (!context.check_acls || !path.starts_with('/') || path == znode::kRootPath) return std::string(path);
     const auto& tree = context.state.tree;
     const auto existing = tree.existing_ancestor(path);
@@ -274,7 +294,7 @@ NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, 
     for (; entry != slots.end() && found.looked_at < max; ++entry, ++found.looked_at) {
         const auto& node = tree.at(entry->second);
         ZABD_ASSERT(node.id == entry->first.second);
-        if (!test(node.name())) continue;
+        if (!test(node.name()) || is_foreign(context, node)) continue;
         if (const auto& parent = tree.at(node.parent); highest_unreadable(context, parent)) {
             found.hidden.push_back(tree.path_of(parent));
         } else {
@@ -301,7 +321,7 @@ NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest te
         const auto& node = store.at(slot);
         ZABD_ASSERT(node.first_child() != kNoSlot);
         const auto& first = tree.at(node.first_child());
-        if (!fits(first) && !fits(tree.at(first.previous_sibling))) continue;
+        if ((!fits(first) && !fits(tree.at(first.previous_sibling))) || is_foreign(context, node)) continue;
         if (highest_unreadable(context, node)) {
             found.hidden.push_back(tree.path_of(node));
         } else {

@@ -35,6 +35,10 @@ struct WalkContext {
     [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities identities);
 };
 
+/// Whether the tenants allow it. Ask before anything that depends on the node.
+[[nodiscard]] bool is_admitted(const WalkContext& context, std::string_view path,
+                               std::int32_t permissions = wire::kRead);
+/// For a node whose path or parent is admitted.
 [[nodiscard]] bool has_permission(const WalkContext& context, const znode::Node& node, std::int32_t permissions);
 /// The highest node that is not readable, of this one and those above it but below `top`. nullptr: all are.
 [[nodiscard]] const znode::Node* highest_unreadable(const WalkContext& context, const znode::Node& node,

@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "config/derived_options.hpp"
+#include "core/access_refusal.hpp"
 #include "server/monitor/refused_clients.hpp"
 #include "server/system/server_log.hpp"
 
@@ -35,6 +36,7 @@ void log_event(const core::Event& event) {
         case kRequestTooLong:
         case kPasswordIgnored:
         case kReconfigRefused:
+        case kAccessRefused:
         case kPeerLacksFeature:
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return log_info("epoch advanced zxid={}", hex(event.zxid));
@@ -57,6 +59,10 @@ void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind == core::Event::Kind::kReconfigRefused)
         warnings_.warn(LogTopic::kReconfigRefused, event.detail,
                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
+    if (event.kind == core::Event::Kind::kAccessRefused)  // its text from outside is escaped already
+        warnings_.warn(LogTopic::kClientAccess,
+                       std::string_view(event.detail).substr(0, event.detail.find(core::kBeforeRefusedRequest)),
+                       [&] { return event.detail; });
     if (event.kind == core::Event::Kind::kPeerLacksFeature)
         warnings_.warn(LogTopic::kPeerLacksFeature, event.detail, [&] { return event.detail; });
     if (event.kind == core::Event::Kind::kPasswordIgnored)

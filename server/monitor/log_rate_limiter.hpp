@@ -31,8 +31,9 @@ enum class LogTopic : std::uint8_t {
     kClientLogin,  // by SASL
     kClientLoginLimit,
     kClientNotReading,
-    kClientLimit,  // base/limit.hpp
-    kOverMemory,   // the process takes more than its limit
+    kClientAccess,  // a tenant or an ACL refuses a request
+    kClientLimit,   // base/limit.hpp
+    kOverMemory,    // the process takes more than its limit
     kReconfigRefused,
     kClientPortMove,  // the port that a reconfig has named cannot be opened
     kOwnName,         // this server's host name does not resolve to this machine yet
