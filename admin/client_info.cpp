@@ -53,8 +53,8 @@ std::vector<ClientInfo> connected_here(const core::Core& core, const ClientsRequ
         info.session = id;
         if (!request.with_watches) continue;
         for (const auto& watch : core.inspect().watches_page({.connection = own}, kSessionPathsMax).watches)
-            if (watch.connection == own)
-                info.watch_list.push_back({request.visibility.redact(core, watch.path), kinds_of(watch)});
+            if (watch.connection == own) info.watch_list.push_back({watch.path, kinds_of(watch)});
+        request.visibility.redact(core, info.watch_list, &WatchInfo::path);
     }
     return found;
 }

@@ -21,7 +21,7 @@ Refusal refusal_of(wire::ErrorCode error) {
     using enum wire::ErrorCode;
     switch (error) {
         case kNoNode: return {404, "NoNode", "the node does not exist"};
-        case kNoAuth: return {403, "NoAuth", "the node's ACL does not allow this for the caller"};
+        case kNoAuth: return {403, "NoAuth", "the node's ACL or tenant does not allow this for the caller"};
         case kAuthFailed: return {403, "AuthFailed", "the server rejected the caller's credentials"};
         case kSessionClosedRequireAuth:
             return {403, "NoAuth", "the server requires an authentication scheme that the caller did not use"};

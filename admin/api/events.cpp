@@ -8,9 +8,11 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/waiting/follower.hpp"
+#include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "server/system/process.hpp"
 #include "znode/path.hpp"
+#include "znode/tenants.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -38,6 +40,7 @@ constexpr std::size_t kPathBytes = 2 << 10;  // of memory for a feed, besides th
 constexpr std::size_t kBacklogBytesMax = Follower::kBatchBytes / 2;  // beyond that, to read the nodes again is quicker
 constexpr std::chrono::milliseconds kRetryPause{200};                // after a feed was interrupted
 constexpr std::chrono::milliseconds kEventSpacing{2};  // between two writes, so that a busy node's events coalesce
+constexpr std::chrono::seconds kRefusedPause{2};       // a tenant refuses a feed at once, but may give a grant later
 constexpr std::chrono::seconds kSilenceMax{15};        // proxies close connections that are silent for long
 
 std::string_view role_name(core::ServerState state) {
@@ -97,7 +100,7 @@ public:
         for (auto& [path, node] : nodes_)
             if (node.follower.is_answered()) co_await take_changes(path, node);
         if (std::ranges::any_of(nodes_, [](const auto& entry) { return entry.second.missed; })) co_await read_nodes();
-        if (sample_entry_) add_sample();
+        if (sample_entry_ && !ended_) add_sample();
     }
 
     asio::awaitable<void> run(http::Stream& out) {
@@ -111,7 +114,7 @@ public:
                 std::string().swap(text_);
             }
             memory_->reset(own_bytes_);
-            if (exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
+            if (ended_ || exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
             const auto wake_at = std::min(ask_for_changes(), written + kSilenceMax);
             co_await exchange_.wait_until(wake_at);
             if (token_.is_revoked()) co_return;
@@ -131,6 +134,7 @@ private:
         Follower follower;
         std::optional<bool> exists;  // as the client knows it
         bool missed = true;          // the feed does not tell what has happened
+        bool admitted = false;       // by its tenant, if it has one, when it was last read
         Clock::time_point ask_at{};
     };
 
@@ -176,6 +180,11 @@ private:
         return role_wakes_ == services_.role_waiters.wakes() ? again : now;
     }
 
+    void end_with(const http::Response& refusal) {
+        add("end", trimmed(refusal.body, "\n"));
+        ended_ = true;
+    }
+
     void add_node_event(std::string_view path, std::string_view type) { add("node", node_event_text(path, type)); }
 
     asio::awaitable<void> take_changes(const std::string& path, Node& node) {
@@ -184,6 +193,7 @@ private:
             if (batch.status == wire::BatchStatus::kInterrupted) node.ask_at = Clock::now() + kRetryPause;
             const bool lags = batch.status == wire::BatchStatus::kMore && batch.entries.size() > kBacklogBytesMax;
             node.missed = batch.failed() || lags;
+            node.admitted |= !node.missed;
             if (!node.missed) add_changes(path, node, batch);
         } catch (const http::NoMemory&) {
             node.missed = true;
@@ -216,18 +226,27 @@ private:
         Zxid applied;
         const auto query = [this, &applied](server::QueryContext& context) {
             applied = context.core().inspect().zxid_applied();
-            std::vector<wire::ErrorCode> errors;
-            for (const auto& [path, node] : nodes_)
-                if (node.missed) errors.push_back(context.core().inspect().node(path, identities_).error);
-            return errors;
+            std::vector<std::pair<wire::ErrorCode, bool>> states;  // and whether it is admitted
+            for (const auto& [path, node] : nodes_) {
+                if (!node.missed) continue;
+                states.emplace_back(context.core().inspect().node(path, identities_).error,
+                                    context.core().inspect().tenants().standing_at(path, identities_).allows());
+            }
+            return states;
         };
-        const auto errors = co_await ask(services_.queries, query);
-        hidden_by_acls_ = std::ranges::count(errors, wire::ErrorCode::kNoAuth) != 0;
-        auto next = errors.begin();
+        const auto states = co_await ask(services_.queries, query);
+        hidden_by_acls_ =
+            std::ranges::any_of(states, [](auto state) { return state.first == wire::ErrorCode::kNoAuth; });
+        auto next = states.begin();
         for (auto& [path, node] : nodes_) {
             if (!std::exchange(node.missed, false)) continue;
             node.follower.move_to({.zxid = applied}, true);
-            const auto error = *next++;
+            const auto [error, admitted] = *next++;
+            if (std::exchange(node.admitted, admitted) && !admitted) co_return end_with(error_reply(error, path));
+            if (!admitted) {
+                node.ask_at = Clock::now() + kRefusedPause;
+                continue;
+            }
             const auto existed = std::exchange(node.exists, error != wire::ErrorCode::kNoNode);
             if (!existed.has_value()) continue;
             if (existed != node.exists) add_node_event(path, *existed ? "deleted" : "created");
@@ -251,6 +270,7 @@ private:
     std::vector<wire::Id> identities_;
     CallerToken token_;
     bool hidden_by_acls_ = false;
+    bool ended_ = false;  // a grant was revoked
     std::map<std::string, Node> nodes_;
     WaitList::Entry role_entry_;
     std::optional<std::uint64_t> role_wakes_;  // when the role was last read
@@ -276,8 +296,8 @@ asio::awaitable<http::Response> get_events(Services& services, Call call) {
     const auto paths = paths_of(call.request);
     const bool with_samples = (!call.request.parameter("server") || Parameters(call.request).flag("server")) &&
                               call.caller.role != AccessRole::kApplication;
-    const auto permit = services.capacity.try_acquire(http::Capacity::Use::kWaitingRead);
-    if (!permit) co_return too_many_waiting_reply(services.capacity, "NotServing");
+    const auto permit = call.request.capacity->try_acquire(http::Capacity::Use::kWaitingRead);
+    if (!permit) co_return too_many_waiting_reply(*call.request.capacity, "NotServing");
     // The client reads the nodes when the response begins, and expects an event for each later change. So take the
     // baseline before responding.
     const auto stream = std::make_shared<EventStream>(services, call, paths, with_samples);

@@ -41,8 +41,6 @@ asio::awaitable<SlowLogRequest::Answer> answer_slow(Services& services, SlowLogR
     SlowLogRequest::Answer answer{.requests = services.slow_requests.until(request.until, SlowRequests::kKeptMax)};
     auto& requests = answer.requests;
     std::erase_if(requests, [&](const SlowRequest& slow) { return slow.at < request.from; });
-    answer.total = std::ssize(requests);
-    requests.resize(std::min(requests.size(), static_cast<std::size_t>(request.limit)));
 
     constexpr std::string_view kPathField = " path=";  // the last field of the detail
     std::vector<std::string> paths;
@@ -53,7 +51,12 @@ asio::awaitable<SlowLogRequest::Answer> answer_slow(Services& services, SlowLogR
         slow.detail.resize(begin);
     }
     const auto shown = co_await redact_paths(services.queries, request.visibility, paths);
-    for (std::size_t i = 0; i < requests.size(); ++i) requests[i].detail += shown[i];
+    std::vector<SlowRequest> visible;
+    for (std::size_t i = 0; i < requests.size(); ++i)
+        if (shown[i]) visible.emplace_back(std::move(requests[i])).detail += *shown[i];
+    answer.total = std::ssize(visible);
+    visible.resize(std::min(visible.size(), static_cast<std::size_t>(request.limit)));
+    requests = std::move(visible);
     co_return answer;
 }
 

@@ -53,7 +53,8 @@ asio::awaitable<TopPathsRequest::Answer> answer_paths(server::Queries& queries, 
             loads.complete};
         const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
         for (const auto& [path, reads, writes, bytes] : loads.paths)
-            answer.paths.push_back({visibility.redact(core, path), number(reads), number(writes), number(bytes)});
+            answer.paths.push_back({path, number(reads), number(writes), number(bytes)});
+        visibility.redact(core, answer.paths, &BusyPath::path);
         return answer;
     };
     co_return co_await ask(queries, std::move(query));

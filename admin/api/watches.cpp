@@ -46,7 +46,7 @@ public:
             return slice(context.core(), wanted, from, max);
         };
         auto answer = co_await ask(queries_, std::move(query));
-        read_ += answer.watches.size();
+        read_ += max;
         next_ = answer.next;
         total_ = static_cast<std::int64_t>(answer.total);
         std::erase_if(answer.watches,
@@ -72,7 +72,7 @@ private:
             std::erase_if(answer.watches, [&](const auto& watch) { return watch.connection != from.connection; });
             if (answer.next && answer.next->connection != from.connection) answer.next.reset();
         }
-        for (auto& watch : answer.watches) watch.path = wanted.visibility.redact(core, std::move(watch.path));
+        wanted.visibility.redact(core, answer.watches, &core::WatchView::path);
         return answer;
     }
 

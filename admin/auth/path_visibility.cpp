@@ -1,6 +1,7 @@
 #include "admin/auth/path_visibility.hpp"
 
 #include "admin/ask.hpp"
+#include "znode/tenants.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -10,26 +11,31 @@
 
 namespace zabd::admin {
 
-boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& queries, PathVisibility visibility,
-                                                              std::vector<std::string> paths) {
+bool PathVisibility::redact(const core::Core& core, std::string& path) const {
+    if (everything) return true;
+    if (!core.inspect().tenants().standing_at(path, identities).allows()) return false;
+    path = core.inspect().shown_path(path, identities);
+    return true;
+}
+
+boost::asio::awaitable<std::vector<std::optional<std::string>>> redact_paths(server::Queries& queries,
+                                                                             PathVisibility visibility,
+                                                                             std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kRedactedPerQuery = 250;
-    for (auto begin = paths.begin(); !visibility.everything && begin != paths.end();) {
-        const auto end = begin + std::min(kRedactedPerQuery, paths.end() - begin);
-        auto query = [identities = visibility.identities,
-                      some = std::vector(begin, end)](server::QueryContext& context) mutable {
-            for (auto& path : some) path = context.core().inspect().shown_path(path, identities);
-            return std::move(some);
-        };
-        auto shown = co_await ask(queries, std::move(query));
-        begin = std::ranges::move(shown, begin).out;
-    }
-    co_return paths;
+    std::vector<std::optional<std::string>> shown(std::move_iterator(paths.begin()), std::move_iterator(paths.end()));
+    auto next = shown.begin();
+    const auto redact_some = [&](server::QueryContext& context) {
+        for (const auto end = next + std::min(kRedactedPerQuery, shown.end() - next); next != end; ++next)
+            if (!visibility.redact(context.core(), **next)) next->reset();
+    };
+    while (!visibility.everything && next != shown.end()) co_await run_on_core(queries, redact_some);
+    co_return shown;
 }
 
 boost::asio::awaitable<bool> is_hidden(server::Queries& queries, PathVisibility visibility, std::string path) {
     const std::vector wanted{std::move(path)};
     const auto shown = co_await redact_paths(queries, std::move(visibility), wanted);
-    co_return shown != wanted;
+    co_return shown.front() != wanted.front();
 }
 
 void put_hidden(nlohmann::json& body, bool hidden) {

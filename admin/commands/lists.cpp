@@ -91,7 +91,7 @@ asio::awaitable<Watched> watched(Services& services, PathVisibility visibility) 
     while (cursor) {
         auto query = [from = *cursor, visibility](server::QueryContext& context) {
             auto page = context.core().inspect().watches_page(from, kPathsPerQuery);
-            for (auto& watch : page.watches) watch.path = visibility.redact(context.core(), std::move(watch.path));
+            visibility.redact(context.core(), page.watches, &core::WatchView::path);
             return page;
         };
         const auto slice = co_await ask(services.queries, std::move(query));
@@ -136,7 +136,7 @@ CommandAnswer dump_command(Services& services, PathVisibility visibility) {
         if (status.sessions + status.ephemerals > kCommandItemsMax) return found;
         found.first = context.core().inspect().sessions();
         context.core().inspect().list_ephemerals(core::kFirstEphemeral, kCommandItemsMax, found.second);
-        for (auto& [owner, path] : found.second) path = visibility.redact(context.core(), std::move(path));
+        visibility.redact(context.core(), found.second, &core::SessionPaths::value_type::second);
         return found;
     };
     const auto [sessions, owned] = co_await ask(services.queries, std::move(query));

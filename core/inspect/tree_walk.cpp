@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace zabd::core {
@@ -178,6 +179,13 @@ bool is_foreign(const WalkContext& context, const Node& node) {
     return !context.state.tenants.empty() && !is_admitted(context, context.state.tree.path_of(node));
 }
 
+/// Those whom a tenant admits know its top, so they need not be able to list the nodes above it.
+const Node* highest_hiding(const WalkContext& context, const Node& node) {
+    const auto& [tree, tenants] = std::tie(context.state.tree, context.state.tenants);
+    const auto* tenant = tenants.empty() ? nullptr : tenants.covering(tree.path_of(node));
+    return highest_unreadable(context, node, tenant ? tree.find(znode::parent_path(tenant->subtree)) : nullptr);
+}
+
 std::string hidden_below(std::string_view path) {
     return std::string(path == znode::kRootPath ? "" : path) + std::string(kHiddenRest);
 }
@@ -280,7 +288,7 @@ std::string shown_path(const WalkContext& context, std::string_view path) {
     const auto existing = tree.existing_ancestor(path);
     const auto* ancestor = tree.find(existing);
     ZABD_ASSERT(ancestor);
-    if (const auto* closed = highest_unreadable(context, *ancestor)) return hidden_below(tree.path_of(*closed));
+    if (const auto* closed = highest_hiding(context, *ancestor)) return hidden_below(tree.path_of(*closed));
     const auto gone = path.find('/', existing.size() + 1);
     return gone != std::string_view::npos ? hidden_below(path.substr(0, gone)) : std::string(path);
 }
@@ -295,7 +303,7 @@ NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, 
         const auto& node = tree.at(entry->second);
         ZABD_ASSERT(node.id == entry->first.second);
         if (!test(node.name()) || is_foreign(context, node)) continue;
-        if (const auto& parent = tree.at(node.parent); highest_unreadable(context, parent)) {
+        if (const auto& parent = tree.at(node.parent); highest_hiding(context, parent)) {
             found.hidden.push_back(tree.path_of(parent));
         } else {
             found.nodes.push_back(view_of(context, node, false, false));
@@ -322,7 +330,7 @@ NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest te
         ZABD_ASSERT(node.first_child() != kNoSlot);
         const auto& first = tree.at(node.first_child());
         if ((!fits(first) && !fits(tree.at(first.previous_sibling))) || is_foreign(context, node)) continue;
-        if (highest_unreadable(context, node)) {
+        if (highest_hiding(context, node)) {
             found.hidden.push_back(tree.path_of(node));
         } else {
             found.nodes.push_back(view_of(context, node, false, false));

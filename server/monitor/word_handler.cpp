@@ -2,6 +2,7 @@
 
 #include "server/monitor/four_letter_words.hpp"
 #include "server/system/process.hpp"
+#include "znode/tenants.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -42,40 +43,47 @@ constexpr std::size_t kPathBytesPerSlice = 256 << 10;
 constexpr std::size_t kConnectionsPerSlice = 500;
 constexpr std::size_t kUnsentBytesMax = 512 << 10;
 
-Listing dump_listing(Millis sessionless_timeout) {
-    return [sessionless_timeout, begun = false, next = std::optional(core::kFirstEphemeral), last = SessionId::kNone](
-               const core::Inspector& core, std::string& text) mutable {
+/// The identities of a word are its connection's address and certificate.
+bool is_foreign_to(ConnectionId asker, const core::Inspector& core, std::string_view path) {
+    return !core.tenants().empty() && !core.tenants().standing_at(path, core.identities_of(asker)).allows();
+}
+
+Listing dump_listing(ConnectionId asker, Millis sessionless_timeout) {
+    return [asker, sessionless_timeout, begun = false, next = std::optional(core::kFirstEphemeral),
+            last = SessionId::kNone](const core::Inspector& core, std::string& text) mutable {
         if (!std::exchange(begun, true)) text += dump_begin_text(core.sessions());
         core::SessionPaths slice;
         next = core.list_ephemerals(*next, kLinesPerSlice, slice, kPathBytesPerSlice);
+        std::erase_if(slice, [&](const auto& owned) { return is_foreign_to(asker, core, owned.second); });
         text += by_session_text(slice, ":", last);
         if (!next) text += dump_end_text(core.sessions(), core.connections(), sessionless_timeout);
         return next.has_value();
     };
 }
 
-Listing by_session_listing() {
-    return
-        [next = core::WatchCursor{}, last = SessionId::kNone](const core::Inspector& core, std::string& text) mutable {
-            auto page = core.watches_page(next, kLinesPerSlice, kPathBytesPerSlice);
-            core::SessionPaths slice;
-            for (auto& watch : page.watches)
-                if (watch.kinds != std::vector{znode::WatchKind::kChild})
-                    slice.emplace_back(watch.session, std::move(watch.path));
-            text += by_session_text(slice, "", last);
-            if (!page.next) {
-                text += "\n";
-                return false;
-            }
-            next = *page.next;
-            return true;
-        };
+Listing by_session_listing(ConnectionId asker) {
+    return [asker, next = core::WatchCursor{}, last = SessionId::kNone](const core::Inspector& core,
+                                                                        std::string& text) mutable {
+        auto page = core.watches_page(next, kLinesPerSlice, kPathBytesPerSlice);
+        core::SessionPaths slice;
+        for (auto& watch : page.watches)
+            if (watch.kinds != std::vector{znode::WatchKind::kChild} && !is_foreign_to(asker, core, watch.path))
+                slice.emplace_back(watch.session, std::move(watch.path));
+        text += by_session_text(slice, "", last);
+        if (!page.next) {
+            text += "\n";
+            return false;
+        }
+        next = *page.next;
+        return true;
+    };
 }
 
-Listing by_path_listing() {
-    return [next = std::optional<std::size_t>(0)](const core::Inspector& core, std::string& text) mutable {
+Listing by_path_listing(ConnectionId asker) {
+    return [asker, next = std::optional<std::size_t>(0)](const core::Inspector& core, std::string& text) mutable {
         core::PathSessions slice;
         next = core.list_watches_by_path(*next, kLinesPerSlice, slice);
+        std::erase_if(slice, [&](const auto& watched) { return is_foreign_to(asker, core, watched.first); });
         text += by_path_text(slice) + (next ? "" : "\n");
         return next.has_value();
     };
@@ -103,9 +111,9 @@ Listing listing_for(std::string_view word, ConnectionId asker, const QueryContex
         if (word == "cons") return connection_listing(cons_text(asker));
         if (word == "stat") return connection_listing(stat_text(status, server.stats(), asker));
     }
-    if (word == "dump") return dump_listing(config.net.first_frame_timeout);
-    if (word == "wchc") return by_session_listing();
-    return word == "wchp" ? by_path_listing() : Listing();
+    if (word == "dump") return dump_listing(asker, config.net.first_frame_timeout);
+    if (word == "wchc") return by_session_listing(asker);
+    return word == "wchp" ? by_path_listing(asker) : Listing();
 }
 
 bool serves_current_data(const core::Inspector& core) {

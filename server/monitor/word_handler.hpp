@@ -25,6 +25,7 @@ namespace zabd::server {
 // the core's other work, only as fast as their clients read them, and only while the send buffers have free space.
 //
 // Rules     An entry that exists throughout is listed once. One that is added or removed meanwhile may be missing.
+//           Paths in a tenant that does not admit the asking connection are left out.
 // Threads   the core thread only.
 
 /// Appends the next slice of an answer. False: that was the last one.
