@@ -13,6 +13,7 @@
 #include "admin/metrics/slow_requests.hpp"
 #include "admin/metrics/stages.hpp"
 #include "admin/ports.hpp"
+#include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/waiting/wait_list.hpp"
@@ -68,9 +69,10 @@ struct Admin::Impl final : public server::RuntimeObserver {
           slow_requests(config.layout().file(storage::SideFile::kSlowRequests), disk_jobs),
           sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
-          services{io,      config,       queries,       runtime.data(), sessions, ports.capacity(), gate, role_waiters,
-                   sampler, role_changes, slow_requests, stages,         *audit,   member_queries,   disks},
+          services{io,      config,       queries,       runtime.data(), sessions, gate,           role_waiters,
+                   sampler, role_changes, slow_requests, stages,         *audit,   member_queries, disks},
           access(config),
+          team_access(config, Access::Port::kTeams),
           provider_access(metrics_access(config)) {}
 
     void add_routes() {
@@ -91,6 +93,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_lock_routes(router, services);
         add_ensemble_routes(router, services);
         add_limit_routes(router, services);
+        add_tenant_routes(router, services);
         add_server_info_routes(router, services);
         add_top_routes(router, services);
         add_load_routes(router, services);
@@ -105,7 +108,10 @@ struct Admin::Impl final : public server::RuntimeObserver {
     Result<void> listen(std::vector<net::HandedPort> inherited) {
         if (config.admin.enabled) add_routes();
         const Ports::Handlers handlers{
-            .endpoint = [this](http::Request request) { return dispatch(router, access, gate, std::move(request)); },
+            .endpoint =
+                [this](http::Request request) { return dispatch(router, access, services, std::move(request)); },
+            .teams =
+                [this](http::Request request) { return dispatch(router, team_access, services, std::move(request)); },
             .metrics = [this](http::Request request) { return answer_metrics(std::move(request)); }};
         ZABD_TRY(ports.open(handlers, std::move(inherited)));
         endpoint = ports.find(Ports::Kind::kAdmin);
@@ -165,7 +171,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (endpoint && config.requires_authentication() && !config.admin.anonymous_readers.empty())
             server::log_warning("admin: clients must authenticate, so zabd.admin.anonymousReaders are only monitors");
         const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
-        if (!endpoint && !config.metrics.enabled && !answers_members && !wanted_members.is_configured()) return;
+        const bool has_port = endpoint || ports.find(Ports::Kind::kTeams) || config.metrics.enabled;
+        if (!has_port && !answers_members && !wanted_members.is_configured()) return;
         asio::post(io, [this] {
             member_queries.update_members_soon();
             slow_requests.open();
@@ -195,8 +202,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
         for (const auto& [port, https] : services.https) stats.certificates_expire[port] = https->expires();
         stats.wanted_members_objection = wanted_members.objection();
         using enum http::Capacity::Use;
-        stats.http_connections = ports.capacity().in_use(kConnection);
-        stats.http_waiting_requests = ports.capacity().in_use(kWaitingRead) + ports.capacity().in_use(kWaitingLock);
+        stats.http_connections = ports.in_use(kConnection);
+        stats.http_waiting_requests = ports.in_use(kWaitingRead) + ports.in_use(kWaitingLock);
     }
     void on_event(const core::Event& event, WallTime time) override {
         role_changes.on_event(event, time);
@@ -263,6 +270,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     WantedMembers wanted_members{services};
     Router router;
     Access access;
+    Access team_access;
     Access provider_access;
     TokenFiles token_files{io, config.admin, [this] { access.update_config(config); }};
     const http::Server* endpoint = nullptr;

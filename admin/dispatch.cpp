@@ -1,8 +1,10 @@
 #include "admin/dispatch.hpp"
 
+#include "admin/auth/tenant_grants.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/preconditions.hpp"
+#include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
 #include "base/time.hpp"
 #include "client/as_value.hpp"
@@ -116,7 +118,7 @@ asio::awaitable<http::Response> run_write(const Route& route, Call& call) {
     co_return response;
 }
 
-asio::awaitable<http::Response> answer(const Router& router, Access& access, const ReadGate& gate,
+asio::awaitable<http::Response> answer(const Router& router, Access& access, Services& services,
                                        http::Request request) {
     auto address = access.proxies().caller_address(request.remote_address, request.header("x-forwarded-for"));
     if (!address) co_return error_reply(400, "Refused", "the proxy's entry in X-Forwarded-For is not an IP address");
@@ -133,8 +135,11 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, con
     if (found.route == nullptr) co_return no_such_route(found.allowed);
     // Clients send raw values with any Content-Type. CSRF protection rests on X-Zabd-Request, which is still required.
     if (found.route->accepts_any_type) request.headers["content-type"] = "application/json";
+    bool of_team = false;
+    if (!is_public && access.depends_on_tenants(request))
+        of_team = co_await is_team_certificate(services.queries, request.certificate);
     auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
-                                     found.route->file_bytes_max != 0);
+                                     found.route->file_bytes_max != 0, of_team);
     if (auto* refused = std::get_if<Refused>(&decision)) {
         auto task = refuse(std::move(*refused));
         co_return co_await std::move(task);
@@ -143,7 +148,8 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, con
         .request = std::move(request), .caller = std::get<Caller>(std::move(decision)), .rest = std::move(found.rest)};
     try {
         refuse_unknown_conditions(*found.route, call.request);
-        auto task = found.route->method == "GET" ? run_read(*found.route, gate, call) : run_write(*found.route, call);
+        auto task =
+            found.route->method == "GET" ? run_read(*found.route, services.gate, call) : run_write(*found.route, call);
         co_return co_await std::move(task);
     } catch (const BadRequest& wrong) {
         co_return error_reply(400, "BadArguments", wrong.message);
@@ -163,9 +169,9 @@ void add_common_headers(http::Response& response) {
     }
 }
 
-asio::awaitable<http::Response> dispatch(const Router& router, Access& access, const ReadGate& gate,
+asio::awaitable<http::Response> dispatch(const Router& router, Access& access, Services& services,
                                          http::Request request) {
-    auto task = answer(router, access, gate, std::move(request));
+    auto task = answer(router, access, services, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
     if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // or nginx buffers the events

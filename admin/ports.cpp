@@ -58,21 +58,35 @@ http::Capacity::Share share_of(std::size_t descriptors, std::size_t connections_
     return {.connections = connections, .brief = descriptors - connections};
 }
 
-/// The loan grows only while as much memory is free as it may take itself. So it ends at half of what was free.
-http::Options endpoint_options(const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare) {
-    const auto memory = std::make_shared<FreeMemory>(config::memory_budget(config, server::memory_limit()).limit);
-    const auto connection_bytes = kConnectionBytes * (config.admin.tls ? 2 : 1);
-    auto lender = [=, spare = std::move(spare)](http::Capacity::Loan loan, bool grows) {
-        if (grows && loan.connections * connection_bytes + loan.sessions * kSessionBytes > memory->free_bytes())
-            return false;
-        return spare->try_borrow(loan.connections + loan.sessions);
+/// The one loan of the ports that serve the API. It grows only while as much memory is free as it may take itself. So
+/// it ends at half of what was free.
+struct ApiLoan {
+    std::shared_ptr<net::SpareDescriptors> spare;
+    FreeMemory memory;
+    std::size_t descriptors = 0;
+    std::size_t bytes = 0;
+};
+
+http::Options api_options(const config::Config& config, std::size_t descriptors, bool tls,
+                          const std::shared_ptr<ApiLoan>& all) {
+    const auto connection_bytes = kConnectionBytes * (tls ? 2 : 1);
+    const auto bytes_of = [=](http::Capacity::Loan loan) {
+        return loan.connections * connection_bytes + loan.sessions * kSessionBytes;
     };
-    const auto descriptors = config::descriptor_budget(config, server::descriptor_limit()).admin_port;
+    auto lender = [=, own = http::Capacity::Loan{}](http::Capacity::Loan loan, bool grows) mutable {
+        const auto bytes = all->bytes - bytes_of(own) + bytes_of(loan);
+        const auto wanted = all->descriptors - own.connections - own.sessions + loan.connections + loan.sessions;
+        if ((grows && bytes > all->memory.free_bytes()) || !all->spare->try_borrow(wanted)) return false;
+        own = loan;
+        all->bytes = bytes;
+        all->descriptors = wanted;
+        return true;
+    };
+    const auto memory = std::make_shared<FreeMemory>(all->memory);
     http::Options options;
     options.capacity = std::make_shared<http::Capacity>(share_of(descriptors, kEndpointConnections), std::move(lender));
     options.memory_bytes_max = [memory](std::size_t used) { return memory->request_bytes_max(used); };
     options.body_bytes_max = SIZE_MAX;  // each route has its own limit
-    options.plain_too = config.admin.plain_too;
     options.idle_timeout = config.admin.idle_timeout;
     return options;
 }
@@ -94,13 +108,20 @@ std::string port_name(const config::Listener& listener) {
 void log_failure(std::string_view why) { server::log_error("admin: a request failed: {}", printable(why)); }
 
 Ports::Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare)
-    : io_(io), config_(config), endpoint_options_(endpoint_options(config, std::move(spare))), timer_(io) {}
+    : io_(io), config_(config), timer_(io) {
+    const auto loan = std::make_shared<ApiLoan>(
+        ApiLoan{std::move(spare), FreeMemory(config::memory_budget(config, server::memory_limit()).limit)});
+    const auto descriptors = config::descriptor_budget(config, server::descriptor_limit());
+    endpoint_options_ = api_options(config, descriptors.admin_port, config.admin.tls.has_value(), loan);
+    endpoint_options_.plain_too = config.admin.plain_too;
+    team_options_ = api_options(config, descriptors.team_port, true, loan);
+}
 
 Result<void> Ports::open(const Handlers& handlers, std::vector<net::HandedPort> inherited) {
     constexpr std::chrono::seconds kInheritedPauseMax{
         2};  // if the server takes longer to join, health checks must say so
     std::vector<config::Listener> wanted;
-    for (const auto kind : {Kind::kAdmin, Kind::kSecureMetrics, Kind::kMetrics})
+    for (const auto kind : {Kind::kAdmin, Kind::kTeams, Kind::kSecureMetrics, Kind::kMetrics})
         if (auto listener = listener_to_open(config_, kind)) wanted.push_back(std::move(*listener));
     // Close the others first: a new port may need their numbers.
     std::erase_if(inherited, [&](const auto& port) { return std::ranges::count(wanted, port.name, port_name) == 0; });
@@ -120,11 +141,12 @@ Result<void> Ports::open(const Handlers& handlers, std::vector<net::HandedPort> 
 Result<void> Ports::open_one(const config::Listener& listener, const Handlers& handlers,
                              std::vector<net::HandedPort>& inherited) {
     const bool is_endpoint = listener.kind == Kind::kAdmin;
-    auto options = is_endpoint ? endpoint_options_ : metrics_options(config_);
+    const bool for_teams = listener.kind == Kind::kTeams;
+    const auto& handler = is_endpoint ? handlers.endpoint : for_teams ? handlers.teams : handlers.metrics;
+    auto options = is_endpoint ? endpoint_options_ : for_teams ? team_options_ : metrics_options(config_);
     if (listener.tls) options.tls = config::endpoint_options(*listener.tls, config_.tls_ticket_seconds);
     options.on_failure = log_failure;
-    Port port{port_name(listener), std::make_unique<http::Server>(io_, std::move(options),
-                                                                  is_endpoint ? handlers.endpoint : handlers.metrics)};
+    Port port{port_name(listener), std::make_unique<http::Server>(io_, std::move(options), handler)};
     const auto same = std::ranges::find(inherited, port.name, &net::HandedPort::name);
     ZABD_TRY(same == inherited.end() ? port.server->listen(listener.address, listener.port)
                                      : port.server->inherit(std::move(*same)));

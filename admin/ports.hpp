@@ -1,4 +1,5 @@
-// The HTTP ports of a server, with their limits: the endpoint, and the two of the metrics provider.
+// The HTTP ports of a server, with their limits: the endpoint, that of teams, and the two of the metrics provider.
+// Each has its own share of connections, so that no caller of another port can shut operators out.
 //
 // Threads   Construct and open() before the admin thread starts, and use the rest on that thread.
 #pragma once
@@ -21,6 +22,7 @@ public:
     using Kind = config::Listener::Kind;
     struct Handlers {
         http::Handler endpoint;
+        http::Handler teams;
         http::Handler metrics;
     };
 
@@ -33,6 +35,11 @@ public:
     [[nodiscard]] const http::Server* find(Kind kind) const;
     /// Of the endpoint.
     [[nodiscard]] http::Capacity& capacity() const { return *endpoint_options_.capacity; }
+
+    /// At the endpoint and the teams' port. Thread-safe.
+    [[nodiscard]] std::size_t in_use(http::Capacity::Use use) const {
+        return capacity().in_use(use) + team_options_.capacity->in_use(use);
+    }
 
     /// See http::Server. `drained` is not called after resume() or stop().
     void pause(const std::function<void()>& drained);
@@ -50,6 +57,7 @@ private:
     boost::asio::io_context& io_;
     const config::Config& config_;
     http::Options endpoint_options_;
+    http::Options team_options_;
     std::map<Kind, Port> ports_;
     net::Timer timer_;
 };

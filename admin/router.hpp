@@ -40,7 +40,8 @@ struct RolesNeeded {
     AccessRole least;
     bool or_application = false;
 };
-/// For what a ZooKeeper client could do too: its own sessions, and nodes under their ACLs.
+/// For what a ZooKeeper client could do too: its own sessions, and nodes under their ACLs. Also for routes whose handlers
+/// ask for a tenant's grant (auth/tenant_grants.hpp).
 inline constexpr auto kReadsNodes = RolesNeeded::application_or(AccessRole::kReader);
 inline constexpr auto kWritesNodes = RolesNeeded::application_or(AccessRole::kOperator);
 

@@ -36,7 +36,6 @@ struct Services {
     server::Queries& queries;
     server::DataAccess& data;
     CallerSessions& sessions;
-    http::Capacity& capacity;
     ReadGate& gate;
     WaitList& role_waiters;  // woken when this member's role changes, or it gains or loses its quorum
     Sampler& sampler;
@@ -68,6 +67,7 @@ void add_watch_routes(Router& router, Services& services);         // api/watche
 void add_lock_routes(Router& router, Services& services);          // api/locks.cpp
 void add_ensemble_routes(Router& router, Services& services);      // api/ensemble.cpp
 void add_limit_routes(Router& router, Services& services);         // api/limits.cpp
+void add_tenant_routes(Router& router, Services& services);        // api/tenants.cpp
 void add_server_info_routes(Router& router, Services& services);   // api/server_info.cpp
 void add_top_routes(Router& router, Services& services);           // api/top.cpp
 void add_load_routes(Router& router, Services& services);          // api/load.cpp

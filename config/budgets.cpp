@@ -55,6 +55,7 @@ std::size_t budget_threads(const Config& config, std::size_t limit, DescriptorBu
     if (config.serves_tls()) add_tls(config.client_tls, budget.handshake_threads);
     if (config.has_quorum_tls()) add_tls(config.quorum_tls, 1);
     if (config.admin.enabled && config.admin.tls) add_tls(*config.admin.tls, 1);
+    if (config.admin.enabled && config.admin.team_port) add_tls(config.client_tls, 1);
     if (config.metrics.enabled && config.metrics.https_port) add_tls(config.metrics.tls, 1);
     return threads * kDescriptorsPerThread + budget.lookups * kDescriptorsPerLookup;
 }
@@ -66,9 +67,11 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std:
     // Half of it is for the admin port, and a quarter for what its handlers open: sessions, files, calls of members.
     const auto http = std::clamp<std::size_t>(limit / 8, 16, 1280);
     DescriptorBudget budget{.admin_port = http / 2,
+                            .team_port = config.admin.enabled && config.admin.team_port ? http / 4 : 0,
                             .metrics_port = http / 8,
                             .unidentified_peers = std::clamp<std::size_t>(limit / 96, 8, 64)};
     auto others = own + (config.admin.enabled ? http / 4 * 3 : 0) + (config.metrics.enabled ? http / 4 : 0);
+    others += budget.team_port;
     if (const auto& lines = config.peer_lines()) {
         // Each of the two ports is a stage. TLS and SASL are further stages, with two descriptors per connection.
         const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);

@@ -34,6 +34,7 @@ struct MemoryBudget {
 struct DescriptorBudget {
     std::size_t clients = 0;             // with their TLS handshakes
     std::size_t admin_port = 0;          // likewise
+    std::size_t team_port = 0;           // likewise
     std::size_t metrics_port = 0;        // each of the two
     std::size_t unidentified_peers = 0;  // connections at the members' ports, per stage of the handshake
     unsigned handshake_threads = 0;      // for clients' TLS, at most

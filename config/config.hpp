@@ -68,6 +68,7 @@ struct AdminConfig {
     std::vector<std::string> trusted_proxies;    // addresses and networks, as in ACLs of the scheme ip
     std::vector<std::string> monitors;           // likewise
     std::vector<std::string> anonymous_readers;  // likewise
+    std::optional<std::uint16_t> team_port;      // HTTPS for the clients' certificates, with the role application
     bool local_token = false;                    // the server has generated the operators' token itself
 
     [[nodiscard]] bool has_credentials() const {

@@ -44,6 +44,12 @@ void describe_access(const Config& config, Listener& listener) {
             listener.prefix = "admin: ";
             return set(admin.tls.has_value(), admin.tls.value_or(tls::Options{}), admin.plain_too,
                        admin.metrics_need_credentials() && admin.anonymous_readers.empty());
+        case kTeams: {
+            listener.prefix = "admin: ";
+            auto tls = config.client_tls;
+            tls.client_certificate = tls::ClientCertificate::kNeed;
+            return set(true, tls, false, false);
+        }
         case kSecureMetrics:
         case kMetrics:
             listener.prefix = "metricsProvider: ";
@@ -106,6 +112,8 @@ core::Listeners listening_addresses(const Config& config) {
     if (const auto& admin = config.admin; admin.enabled)
         table.http.push_back(
             {.kind = kAdmin, .address = admin.address, .port = admin.port, .required = admin.port_given});
+    if (config.admin.enabled && config.admin.team_port)
+        table.http.push_back({kTeams, config.secure_address, *config.admin.team_port});
     const auto& metrics = config.metrics;
     if (metrics.enabled && metrics.https_port)
         table.http.push_back({kSecureMetrics, metrics.address, *metrics.https_port});

@@ -127,7 +127,10 @@ public:
         return json_text_reply(std::move(text));
     }
 
-    [[nodiscard]] bool admit_stream() { return wait_.admit(); }
+    /// Throws RequestFailed if too many requests wait.
+    void admit_stream() {
+        if (!wait_.admit()) throw RequestFailed{wait_.refusal()};
+    }
     /// After the first read().
     asio::awaitable<void> stream(http::Stream& out) {
         using std::chrono::milliseconds;
@@ -211,7 +214,7 @@ asio::awaitable<http::Response> get_changes(Services& services, std::shared_ptr<
     if (!call.linearizable) co_await services.gate.confirm();  // or a member that lags would not know the position
     if (!wanted.after) wanted.after = co_await position_now(services, call);
     const auto feed = std::make_shared<ChangeFeed>(services, std::move(texts), std::move(call), wanted);
-    if (streams && !feed->admit_stream()) co_return too_many_waiting_reply(services.capacity);
+    if (streams) feed->admit_stream();
     co_await feed->read(deadline);
     if (!streams) co_return feed->poll_reply();
     http::Response response;

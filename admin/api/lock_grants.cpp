@@ -165,7 +165,7 @@ private:
         while (!*arrived) {
             const auto outcome = co_await wait_.next(deadline);
             if (outcome == kInterrupted) recipes::fail(client::Errc::kClosed);
-            if (outcome == kRefused) refusal_ = too_many_waiting_reply(services_.capacity);
+            if (outcome == kRefused) refusal_ = wait_.refusal();
             if (outcome != kLookAgain) co_return std::nullopt;
         }
         recipes::throw_if((*arrived)->first);

@@ -174,8 +174,9 @@ void Access::update_config(const config::Config& config) {
         (config_.*credentials).tokens = (config.admin.*credentials).tokens;
 }
 
-Access::Access(const config::Config& config)
+Access::Access(const config::Config& config, Port port)
     : config_(config.admin),
+      port_(port),
       monitors_(config.admin.monitors),
       anonymous_readers_(config.admin.anonymous_readers),
       token_hint_(token_hint(config)),
@@ -211,7 +212,8 @@ bool Access::is_own_host(std::string_view text) const {
 
 std::optional<Refused> Access::check_site(const http::Request& request, bool is_public) const {
     // Only HTTP/1.0 may lack the header, and no browser does.
-    if (request.headers.contains("host") && !is_own_host(request.header("host"))) {
+    // At the teams' port, TLS has checked the name already.
+    if (port_ == Port::kEndpoint && request.headers.contains("host") && !is_own_host(request.header("host"))) {
         return refused(421, "Misdirected",
                        "the Host header does not name this server: add the name to zabd.admin.hosts");
     }
@@ -226,12 +228,21 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
     return std::nullopt;
 }
 
+bool Access::depends_on_tenants(const http::Request& request) const {
+    if (port_ == Port::kTeams || request.certificate.empty() || !request.header("authorization").empty()) return false;
+    return certificate_holder(config_, request.certificate).role == AccessRole::kReader;
+}
+
 std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs, Instant now,
-                                                bool accepts_file) {
+                                                bool accepts_file, bool of_team) {
     if (needs.least == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
     auto caller = named(AccessRole::kNobody, "anonymous");
     const bool authorizes = !request.header("authorization").empty();
-    if (authorizes && config_.has_credentials()) {
+    if (port_ == Port::kTeams && (authorizes || request.certificate.empty()))
+        return refused(403, "Forbidden", "this port takes only client certificates, and no tokens or passwords");
+    if (port_ == Port::kTeams || (of_team && depends_on_tenants(request))) {
+        caller = named(AccessRole::kApplication, "x509:" + request.certificate.front());
+    } else if (authorizes && config_.has_credentials()) {
         auto outcome = log_in(request, now);
         if (std::holds_alternative<Refused>(outcome)) return outcome;
         caller = std::get<Caller>(std::move(outcome));

@@ -71,7 +71,10 @@ public:
     static constexpr std::chrono::milliseconds kDelayMax{2000};
     static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
-    explicit Access(const config::Config& config);
+    /// At the teams' port every caller is an application, with the identities that it would have as a ZooKeeper client.
+    enum class Port : std::uint8_t { kEndpoint, kTeams };
+
+    explicit Access(const config::Config& config, Port port = Port::kEndpoint);
     /// Call after a reconfiguration, which may have closed the last port for anonymous clients, and after a token has changed.
     void update_config(const config::Config& config);
 
@@ -79,10 +82,14 @@ public:
     /// Refuses cross-site requests and those with a foreign Host header; returns nullopt if the request is accepted.
     /// With `is_public`, any Origin is accepted, as for the scripts of the admin UI.
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
+    /// Whether the caller has only a certificate that the configuration gives no role. The tenants then decide.
+    [[nodiscard]] bool depends_on_tenants(const http::Request& request) const;
+
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody:
     /// everybody is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
+    /// `of_team`: a tenant names the certificate, which makes it an application instead of a reader.
     [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, RolesNeeded needs, Instant now,
-                                                          bool accepts_file = false);
+                                                          bool accepts_file = false, bool of_team = false);
 
 private:
     struct Failures {
@@ -98,6 +105,7 @@ private:
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     config::AdminConfig config_;
+    Port port_;
     Networks monitors_;
     Networks anonymous_readers_;
     std::string token_hint_;  // ends each 401

@@ -126,7 +126,7 @@ asio::awaitable<FeedBatch> Follower::next(Wait& wait, const CallerToken& token, 
         ask();
         for (auto outcome = kLookAgain; query_.waits && !is_answered() && outcome == kLookAgain;) {
             outcome = co_await wait.next(deadline);
-            if (outcome == kRefused) throw RequestFailed{too_many_waiting_reply(services_.capacity)};
+            if (outcome == kRefused) throw RequestFailed{wait.refusal()};
         }
         end_wait();
         auto batch = co_await take();

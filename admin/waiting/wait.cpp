@@ -19,7 +19,7 @@ bool is_valid_token(const config::AdminConfig& admin, std::string_view token) {
 
 bool Wait::admit() {
     if (permit_) return true;
-    permit_ = services_.capacity.try_acquire(use_);
+    permit_ = request_.capacity->try_acquire(use_);
     if (permit_) role_entry_ = services_.role_waiters.add(request_);
     return permit_ != nullptr;
 }
@@ -38,6 +38,8 @@ boost::asio::awaitable<Wait::Outcome> Wait::next(Deadline deadline) {
     co_await exchange.wait_until(deadline);
     co_return Outcome::kLookAgain;
 }
+
+http::Response Wait::refusal() const { return too_many_waiting_reply(*request_.capacity); }
 
 bool Wait::is_over(Deadline deadline) const {
     return http::Exchange::Clock::now() >= deadline || request_.exchange->must_answer() || request_.exchange->hung_up();

@@ -34,6 +34,8 @@ public:
 
     /// Takes the permit, unless it has it. False: too many requests wait.
     [[nodiscard]] bool admit();
+    /// The answer if it is not admitted.
+    [[nodiscard]] http::Response refusal() const;
     [[nodiscard]] boost::asio::awaitable<Outcome> next(Deadline deadline);
     /// Whether next() would return kOver or kInterrupted.
     [[nodiscard]] bool is_over(Deadline deadline) const;

@@ -97,6 +97,9 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
     }
     if (why.empty()) why = admin.token_conflict();
     if (!why.empty()) return refuse(std::move(why));
+    const auto& stores = draft.config.client_tls;
+    if (admin.team_port && (stores.key_store.location.empty() || stores.trust_store.location.empty()))
+        return refuse("zabd.admin.teamPort needs ssl.keyStore.location and ssl.trustStore.location");
     if (!admin.applications.certificates.empty() && !admin.needs_certificate)
         draft.config.warnings.push_back(
             name + ": zabd.admin.applicationCertificate has no effect without admin.needClientAuth=true");

@@ -43,6 +43,7 @@ std::string Listener::name() const {
         case Kind::kSecureClient: return "secureClientPort";
         case Kind::kClient: return "clientPort";
         case Kind::kAdmin: return "admin.serverPort";
+        case Kind::kTeams: return "zabd.admin.teamPort";
         case Kind::kSecureMetrics: return "metricsProvider.httpsPort";
         case Kind::kMetrics: return "metricsProvider.httpPort";
         case Kind::kObservers: return "observerMasterPort";

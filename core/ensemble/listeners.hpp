@@ -25,6 +25,7 @@ struct Listener {
         kSecureClient,
         kClient,
         kAdmin,
+        kTeams,
         kSecureMetrics,
         kMetrics,
         kObservers

@@ -221,6 +221,7 @@ Request Connection::take_request() {
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
     request.exchange = this;
+    request.capacity = shared_->options.capacity.get();
     shared_->memory->set_limit(shared_->options.memory_bytes_max(shared_->memory->bytes_used));
     request.memory = std::make_shared<Reservation>(shared_->memory);
     return request;

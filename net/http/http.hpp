@@ -77,6 +77,7 @@ struct Request {
     bool tls = false;
     std::vector<std::string> certificate{};  // mTLS: spellings of the verified client's subject, if any
     Exchange* exchange = nullptr;
+    Capacity* capacity = nullptr;  // of its port
 
     std::uint64_t body_bytes = 0;           // as Content-Length says
     bool chunked = false;                   // then body_bytes is 0

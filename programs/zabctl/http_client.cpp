@@ -131,12 +131,13 @@ std::string request_for(const HttpEndpoint& endpoint, const std::string& authori
     http::request<http::empty_body> request(http::string_to_verb(endpoint.method), endpoint.prefix + target, 10);
     request.set(http::field::host, host_port_text(endpoint.host.name, endpoint.host.port));
     if (request.method() != http::verb::get) {
-        request.content_length(0);
+        request.content_length(endpoint.json_body.size());
+        if (!endpoint.json_body.empty()) request.set(http::field::content_type, "application/json");
         request.set("X-Zabd-Request", "1");
     }
     if (!authorization.empty()) request.set(http::field::authorization, authorization);
     std::ostringstream bytes;
-    bytes << request.base();
+    bytes << request.base() << endpoint.json_body;
     return std::move(bytes).str();
 }
 
@@ -160,9 +161,15 @@ public:
         const auto own = channel_->socket().local_endpoint(error);
         check(error);
         const auto announced = announcement_for(endpoint_, own.address(), address.address());
-        const auto request = request_for(endpoint_, authorization_for(endpoint_, announced), target);
-        channel_->write_some(request, error);  // any valid request fits into the empty send buffer
-        check(error);
+        const auto authorization = endpoint_.for_teams ? "" : authorization_for(endpoint_, announced);
+        const auto request = request_for(endpoint_, authorization, target);
+        for (std::string_view rest = request;;) {
+            rest.remove_prefix(channel_->write_some(rest, error));
+            if (error != asio::error::would_block) check(error);
+            if (!error && rest.empty()) break;
+            const auto [ended] = co_await channel_->socket().async_wait(asio::socket_base::wait_write, kAsValue);
+            check(ended);
+        }
     }
 
     /// Valid until the next call. Empty at the end.
@@ -193,6 +200,7 @@ private:
         auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
         if (endpoint_.loopback_only && !is_loopback(endpoint_.host.name))
             why += "; it listens only on loopback (admin.serverAddress)";
+        if (endpoint_.for_teams) why += "; a firewall must let zabd.admin.teamPort pass";
         throw http_failure(kCannotConnect, endpoint_, why + ". Check the address, which --http sets");
     }
 
@@ -236,6 +244,7 @@ Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::str
     const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
                                                                             : fmt::format("status {}", status);
     if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    if (endpoint.for_teams) return http_failure(kNotAllowed, endpoint, reason);
     if (const Json::json_pointer code("/error/code"); body.contains(code) && body[code] == "NoAuth")
         return http_failure(kNotAllowed, endpoint, reason + "; no token overrides an ACL");
     const auto* advice = std::getenv(kTokenVariable) ? "needs another token: check" : "needs a token: set";
@@ -284,7 +293,25 @@ asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, cli
     co_return std::nullopt;
 }
 
+/// The teams' port in the answer to admn, unless other credentials or the endpoint itself may give a higher role.
+std::optional<std::uint16_t> team_port_in(const Context& context, const client::Host& server,
+                                          const std::string& answer) {
+    const auto& tls = context.settings.tls;
+    const bool has_others =
+        std::getenv(kTokenVariable) || std::getenv(kUserVariable) || !context.settings.identities.empty();
+    if (!tls || tls->certificate.empty() || has_others) return std::nullopt;
+    auto fields = client::fields_of(answer, ": ");
+    if (fields["Client certificates"] == "true" && (fields["Loopback only"] != "true" || is_loopback(server.name)))
+        return std::nullopt;
+    return parse_number<std::uint16_t>(fields["Team port"]);
+}
+
 HttpEndpoint advertised_endpoint(const Context& context, const client::Host& server, const std::string& answer) {
+    if (const auto port = team_port_in(context, server, answer))
+        return {.host = {server.name, *port, server.address},
+                .tls = context.client_options().tls,
+                .timeout = context.settings.timeout,
+                .for_teams = true};
     auto fields = client::fields_of(answer, ": ");
     const auto& protocols = fields["Protocols"];
     if (protocols == "none") {
@@ -303,11 +330,12 @@ HttpEndpoint advertised_endpoint(const Context& context, const client::Host& ser
 }
 
 /// Why another server would be a better choice, by this one's answer to admn. Empty: none would.
-std::string_view drawback_of(const client::Host& server, const std::optional<std::string>& answer) {
+std::string_view drawback_of(const Context& context, const client::Host& server,
+                             const std::optional<std::string>& answer) {
     if (!answer) return "does not answer";
     auto fields = client::fields_of(*answer, ": ");
-    if (!fields.contains("Port") || (fields["Loopback only"] == "true" && !is_loopback(server.name)))
-        return "offers no HTTP endpoint";
+    const bool is_open = fields.contains("Port") && (fields["Loopback only"] != "true" || is_loopback(server.name));
+    if (!is_open && !team_port_in(context, server, *answer)) return "offers no HTTP endpoint";
     return fields["Serving"] == "false" ? "does not serve" : "";
 }
 
@@ -318,7 +346,7 @@ asio::awaitable<std::optional<HttpEndpoint>> first_healthy_endpoint(const Contex
     std::string_view first_drawback;
     for (const auto& server : servers) {
         const auto answer = co_await ask_admn(context, server, timeout);
-        const auto drawback = drawback_of(server, answer);
+        const auto drawback = drawback_of(context, server, answer);
         if (first_drawback.empty()) first_drawback = drawback;
         if (!drawback.empty()) continue;
         if (!first_drawback.empty())
@@ -359,6 +387,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
     }
     if (response.status() == 0)
         throw http_failure(kCannotConnect, endpoint, "no HTTP response. Check the address, which --http sets");
+    if (response.status() / 100 != 2 && endpoint.on_refusal) endpoint.on_refusal(response.status(), refusal);
     if (response.status() == 503) throw Unavailable(refusal_of(endpoint, response.status(), refusal));
     if (response.status() / 100 != 2) throw refusal_of(endpoint, response.status(), refusal);
 }

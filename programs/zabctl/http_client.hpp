@@ -3,6 +3,7 @@
 //
 // - The client authenticates with the first of these: the token in kTokenVariable, the user in kUserVariable, the
 //   operator token of a server on this machine. The latter comes first if that server has no configuration file.
+// - A client that has nothing but a certificate uses the teams' port, if the server has one.
 // - https:// uses the CAs and the client certificate of the settings.
 //
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
@@ -26,11 +27,15 @@ inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
 struct HttpEndpoint {
     client::Host host;
     std::optional<client::Tls> tls{};
-    client::Millis timeout{};                    // for each wait
-    std::string_view method = "GET";             // requests have no body
+    client::Millis timeout{};  // for each wait
+    std::string_view method = "GET";
     bool loopback_only = false;                  // as reported by `admn`
     std::optional<std::uint16_t> client_port{};  // set if the endpoint was found through this port
     std::string prefix{};                        // the sub-path of a proxy: "/zabd"
+    bool for_teams = false;                      // zabd.admin.teamPort, which takes only certificates
+    std::string json_body{};                     // empty: the request has none
+    /// Gets the status and body of an error response first, and may throw its own exception.
+    std::function<void(unsigned, const std::string&)> on_refusal{};
 };
 
 /// The server has answered with 503, as without a quorum.

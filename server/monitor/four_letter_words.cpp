@@ -151,10 +151,12 @@ std::string isro_text(const core::Status& status) {
 }
 
 std::string admn_text(const config::AdminConfig& admin, std::uint16_t port, bool serving) {
-    if (port == 0) return "Protocols: none\n";
+    const auto teams = admin.enabled && admin.team_port ? fmt::format("Team port: {}\n", *admin.team_port) : "";
+    if (port == 0) return "Protocols: none\n" + (teams.empty() ? "" : fmt::format("Serving: {}\n{}", serving, teams));
     const auto* const secure = admin.plain_too ? "http https" : "https";
-    return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\nServing: {}\n", admin.tls ? secure : "http", port,
-                       is_loopback(admin.address), serving);
+    const auto* const certificates = admin.needs_certificate && !teams.empty() ? "Client certificates: true\n" : "";
+    return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\nServing: {}\n{}{}", admin.tls ? secure : "http",
+                       port, is_loopback(admin.address), serving, certificates, teams);
 }
 
 std::string srvr_text(const core::Status& status, const ServerStats& stats, std::optional<ServerId> self) {
