@@ -46,6 +46,8 @@ enum class Topic : std::int32_t {
     kHistory = 9,
     kVitals = 10,
     kWantedMembers = 11,
+    kTenants = 20,
+    kShownClients = 21,
 };
 
 /// Members without an answer, and why.

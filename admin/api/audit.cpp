@@ -1,17 +1,23 @@
 // GET /api/v1/audit: a search in the audit logs. Each member records its own clients.
 #include "admin/api/audit.hpp"
 
+#include "admin/ask.hpp"
 #include "admin/audit/audit_pages.hpp"
+#include "admin/audit/audit_records.hpp"
 #include "admin/auth/path_visibility.hpp"
+#include "admin/auth/tenant_grants.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/json_text.hpp"
 #include "admin/reply.hpp"
+#include "admin/team_turns.hpp"
 #include "base/number.hpp"
+#include "znode/path.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -48,33 +54,61 @@ struct AuditRequest {
     static void fields(auto& self, auto&& visit) { visit(self.query, self.starts, self.visibility); }
 };
 
+/// Only its managers see the records of a tenant's nodes and quotas. Some refusals have no zxid.
+bool is_shown_record(const TenantGrants& tenants, const json& record) {
+    const auto path = audit_field(record, "path");
+    const auto skipped = znode::is_at_or_below(path, znode::kQuotaPath) ? znode::kQuotaPath.size() : 0;
+    const auto* tenant = tenants.covering(std::string_view(path).substr(skipped));
+    if (!tenant) return true;
+    const auto& since = tenant->second.managed_since;
+    const auto zxid = parse_hex(audit_field(record, "zxid"));
+    return since && (zxid ? Zxid{*zxid} > since->zxid : audit_field(record, "time") > audit_time(since->time));
+}
+
 /// Files are read on a separate thread, so that the admin thread does not wait for the disk.
 asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs& jobs, AuditRequest request) {
     AuditRequest::Answer answer{.enabled = services.audit.enabled()};
     auto& query = request.query;
+    const auto& visibility = request.visibility;
+    TenantGrants tenants;
+    const auto copy_grants = [&](server::QueryContext& context) {
+        tenants = TenantGrants::all(context.core().inspect(), visibility.identities);
+    };
+    if (!visibility.everything) co_await run_on_core(services.queries, copy_grants);
     // A search for a hidden path finds nothing, because a hit would reveal that the path exists.
-    const bool hidden = co_await is_hidden(services.queries, request.visibility, query.path);
-    if (!answer.enabled || hidden) co_return answer;
+    const bool hidden = co_await is_hidden(services.queries, visibility, query.path);
+    if (!answer.enabled || (hidden && !tenants.managed_since(query.path))) co_return answer;
+
     for (const auto& [server, position] : request.starts)
         if (server == std::to_underlying(services.members.self())) query.cursor = position;
     query.bytes_max = std::min(query.bytes_max, kAuthorsBytesMax);
-    const auto search = [&services, query] { return services.audit.search(query); };
+    const auto screen = tenants.empty() ? AuditScreen() : AuditScreen(std::bind_front(is_shown_record, tenants));
+    const auto search = [&services, query, screen] { return services.audit.search(query, screen); };
     answer.found = co_await jobs.run(search);
     if (answer.found.cursor_bad) throw BadRequest{kBadCursor};
-    if (request.visibility.everything) co_return answer;
+    if (visibility.everything) co_return answer;
 
     std::vector<json> records;
     std::vector<std::string> paths;
     paths.reserve(answer.found.records.size());
     for (const auto& record : answer.found.records)
         paths.push_back(audit_field(records.emplace_back(parse_json(record.line)), "path"));
-    const auto shown = co_await redact_paths(services.queries, request.visibility, paths);
+    const auto shown = co_await redact_paths(services.queries, visibility, paths);
     for (std::size_t i = 0; i < records.size(); ++i) {
-        if (shown[i] == paths[i]) continue;
-        records[i]["path"] = shown[i];
+        if (shown[i] == paths[i] || tenants.managed_since(paths[i])) continue;
+        records[i]["path"] = shown[i].value_or(std::string(core::kHiddenRest));
         answer.found.records[i].line = json_text(records[i]);
     }
     co_return answer;
+}
+
+/// An application searches only within one tenant. A path above it, or none, stands for its subtree.
+std::string searched_by_team(const TenantGrants& grants, const Caller& caller, const std::string& path) {
+    if (grants.managed_since(path)) return path;
+    const auto subtrees = grants.managed_from(path.empty() ? znode::kRootPath : path);
+    if (subtrees.empty()) fail_without_grant(caller, AccessRole::kReader, wire::kAdmin);
+    if (subtrees.size() > 1) throw BadRequest{"the caller manages several tenants: give a path within one of them"};
+    return subtrees.front();
 }
 
 AuditQuery audit_query_of(const http::Request& request) {
@@ -103,8 +137,14 @@ json record_in(const AuditRecord& record) {
     return object.is_object() && std::ranges::all_of(object, &json::is_primitive) ? std::move(object) : json();
 }
 
-asio::awaitable<http::Response> get_audit(Services& services, Call call) {
+asio::awaitable<http::Response> get_audit(Services& services, TeamTurns& turns, Call call) {
     AuditRequest request{.query = audit_query_of(call.request), .visibility = PathVisibility::of(call.caller)};
+    const auto grants = co_await grants_of(services.queries, call.caller);
+    http::Permit turn;
+    if (call.caller.role == AccessRole::kApplication) {
+        request.query.path = searched_by_team(grants, call.caller, request.query.path);
+        turn = co_await turns.take(call);
+    }
     auto servers = services.members.select(call.request.parameter("servers"));
     auto cursors = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
     if (!cursors) throw BadRequest{kBadCursor};
@@ -124,7 +164,7 @@ asio::awaitable<http::Response> get_audit(Services& services, Call call) {
     const auto page = audit_page(*std::move(cursors), found, static_cast<std::size_t>(request.query.limit));
     json body{{"enabled", enabled}, {"records", json::array()}, {"next", page.next.empty() ? json() : json(page.next)}};
     const bool hidden = co_await is_hidden(services.queries, request.visibility, request.query.path);
-    put_hidden(body, hidden);
+    put_hidden(body, hidden && !grants.managed_since(request.query.path));
     put_missing(body, gathered.missing);
     for (const auto& [server, record] : page.records) {
         auto object = record_in(record);
@@ -173,8 +213,10 @@ void add_audit_routes(Router& router, Services& services) {
     services.members.serve<AuditRequest>([&services, jobs = std::make_shared<DataJobs>()](AuditRequest request) {
         return answer_audit(services, *jobs, std::move(request));
     });
-    router.add_list(kPageWorkBytes, {"GET", "/api/v1/audit", AccessRole::kReader,
-                                     [&services](Call call) { return get_audit(services, std::move(call)); }});
+    const auto turns = std::make_shared<TeamTurns>(TeamTurns::Lines::kOnePerCaller);
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/audit", kReadsNodes, [&services, turns](Call call) {
+                                         return get_audit(services, *turns, std::move(call));
+                                     }});
 }
 
 }  // namespace zabd::admin

@@ -21,7 +21,7 @@ struct Authors {
     MissingMembers missing;
 };
 
-/// The users who made these changes at or below `path`. Redacts nothing, so it is for operators only.
+/// The users who made these changes at or below `path`. Redacts nothing, so it is only for those who may read the past there.
 [[nodiscard]] boost::asio::awaitable<Authors> find_authors(Services& services, std::string path, std::set<Zxid> zxids);
 
 }  // namespace zabd::admin

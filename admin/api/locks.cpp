@@ -3,6 +3,7 @@
 // Bounds    A response is cached for kAgeMax, by caller and parameters. Linearizable reads bypass the cache.
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
+#include "admin/auth/tenant_grants.hpp"
 #include "admin/body.hpp"
 #include "admin/client_info.hpp"
 #include "admin/json_text.hpp"
@@ -12,6 +13,7 @@
 #include "admin/reply.hpp"
 #include "admin/router.hpp"
 #include "admin/services.hpp"
+#include "admin/team_turns.hpp"
 #include "base/number.hpp"
 #include "server/feed/queries.hpp"
 #include "wire/error_codes.hpp"
@@ -119,16 +121,23 @@ asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Querie
 /// Uses queries instead of a TreeReader, so that an open Locks view does not consume the lock owners' rate limits.
 class LockSearch {
 public:
-    LockSearch(server::Queries& queries, const Caller& caller, std::string below)
-        : queries_(queries), identities_(caller.identities), below_(std::move(below)) {}
+    /// `grants` must outlive this.
+    LockSearch(server::Queries& queries, const Caller& caller, const TenantGrants& grants, std::string below)
+        : queries_(queries),
+          identities_(caller.identities),
+          grants_(grants),
+          own_tenants_only_(caller.role == AccessRole::kApplication),
+          counts_all_(caller.role == AccessRole::kOperator || !grants.has_tenants()),
+          below_(std::move(below)) {}
 
     asio::awaitable<FoundLocks> run(std::size_t queues_max) {
         auto query = [path = below_, identities = identities_](server::QueryContext& context) {
             return context.core().inspect().node(path, identities);
         };
         const auto top = co_await ask(queries_, std::move(query));
-        found_.error = top.error;
-        if (top.error != wire::ErrorCode::kOk) co_return std::move(found_);
+        const bool is_above_own = own_tenants_only_ && !grants_.covering(below_);  // its state is none of theirs
+        if (!is_above_own || top.error == core::kTreeEvicted) found_.error = top.error;
+        if (found_.error != wire::ErrorCode::kOk) co_return std::move(found_);
         co_await scan_ephemerals();
         co_await scan_parents(queues_max);
         const auto markers = co_await preview_nodes(queries_, identities_, finder_.markers_wanted());
@@ -140,8 +149,15 @@ public:
     }
 
 private:
-    void note_hidden(const std::vector<std::string>& parents) {
-        for (const auto& parent : parents) found_.hidden_by_acls |= znode::is_at_or_below(parent, below_);
+    [[nodiscard]] bool is_searched(std::string_view path) const {
+        return znode::is_at_or_below(path, below_) && (!own_tenants_only_ || grants_.covering(path));
+    }
+
+    /// The number of all nodes that were looked at would depend on other tenants' trees.
+    void note(const auto& slice) {
+        if (counts_all_) found_.looked_at += slice.looked_at;
+        for (const auto& node : slice.nodes) found_.looked_at += !counts_all_ && is_searched(node.path);
+        for (const auto& parent : slice.hidden) found_.hidden_by_acls |= is_searched(parent);
     }
 
     /// Service registries have many ephemerals whose names are only an id. They must not crowd the others out.
@@ -154,11 +170,10 @@ private:
                 return context.core().inspect().ephemerals_named(is_recipe_name, from, kLookedAtPerQuery, identities);
             };
             auto slice = co_await ask(queries_, std::move(query));
-            found_.looked_at += slice.looked_at;
-            note_hidden(slice.hidden);
+            note(slice);
             next = slice.next;
             for (auto& node : slice.nodes) {
-                if (!znode::is_at_or_below(znode::parent_path(node.path), below_)) continue;
+                if (!is_searched(znode::parent_path(node.path))) continue;
                 if (++(is_id(znode::base_name(node.path)) ? ids : others) > FoundLocks::kContendersMax) {
                     found_.complete = false;
                 } else {
@@ -176,11 +191,10 @@ private:
                                                                  identities);
             };
             auto slice = co_await ask(queries_, std::move(query));
-            found_.looked_at += slice.looked_at;
-            note_hidden(slice.hidden);
+            note(slice);
             next = slice.next;
             for (auto& node : slice.nodes) {
-                if (!znode::is_at_or_below(node.path, below_)) continue;
+                if (!is_searched(node.path)) continue;
                 parents.emplace(std::move(node.path), static_cast<std::size_t>(node.stat.num_children));
                 if (parents.size() <= queues_max) continue;
                 parents.erase(std::prev(parents.end()));
@@ -214,16 +228,13 @@ private:
 
     server::Queries& queries_;
     const std::vector<wire::Id> identities_;
+    const TenantGrants& grants_;
+    const bool own_tenants_only_;
+    const bool counts_all_;
     const std::string below_;
     LockFinder finder_;
     FoundLocks found_;
 };
-
-asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller, std::string below,
-                                         std::size_t queues_max) {
-    LockSearch search(queries, caller, std::move(below));
-    co_return co_await search.run(queues_max);
-}
 
 // --- response --------------------------------------------------------------------------------------------------------
 
@@ -352,7 +363,9 @@ bool involves(const LockView& lock, SessionId session) {
     return std::ranges::any_of(lock.holders, is_its) || std::ranges::any_of(lock.waiting, is_its);
 }
 
-asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<ResponseCache> cache, Call call) {
+asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<ResponseCache> cache, TeamTurns& turns,
+                                          Call call) {
+    const auto grants = co_await reading_grants_of(services.queries, call.caller);
     Parameters parameters(call.request);
     const auto below = parameters.text("below").value_or("/");
     const auto limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
@@ -360,10 +373,17 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Re
     const auto session = of ? session_parameter(*of) : SessionId::kNone;
     const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
+    const bool is_team = call.caller.role == AccessRole::kApplication;
+    if (is_team && !grants.covering(below) && !(znode::valid_path(below) && grants.has_below(below)))
+        fail_without_grant(call.caller, AccessRole::kReader, wire::kRead);
+
     auto key = ResponseCache::key(call);
     if (const auto* cached = cache->find(key); cached && !call.linearizable) co_return *cached;
 
-    auto found = co_await search_locks(services.queries, call.caller, below, limit);
+    http::Permit turn;
+    if (is_team) turn = co_await turns.take(call);
+    LockSearch search(services.queries, call.caller, grants, below);
+    auto found = co_await search.run(limit);
     if (found.error != wire::ErrorCode::kOk) co_return error_reply(found.error, below);
     auto& locks = found.locks;
     const auto cycles = find_wait_cycles(locks);
@@ -393,9 +413,10 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Re
 
 void add_lock_routes(Router& router, Services& services) {
     const auto cache = std::make_shared<ResponseCache>();
+    const auto turns = std::make_shared<TeamTurns>(TeamTurns::Lines::kOnePerCaller);
     router.add_list(kScanWorkBytes,
-                    reading_state({"GET", "/api/v1/locks", AccessRole::kReader, [&services, cache](Call call) {
-                                       return get_locks(services, cache, std::move(call));
+                    reading_state({"GET", "/api/v1/locks", kReadsNodes, [&services, cache, turns](Call call) {
+                                       return get_locks(services, cache, *turns, std::move(call));
                                    }}));
 }
 

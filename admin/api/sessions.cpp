@@ -1,12 +1,15 @@
 // /api/v1/sessions and /api/v1/connections: lists clients, closes their sessions, and serves sessions over HTTP.
 
+#include "admin/api/shown_sessions.hpp"
 #include "admin/ask.hpp"
+#include "admin/auth/tenant_grants.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/client_info.hpp"
 #include "admin/read_gate.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
+#include "admin/team_turns.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "base/text.hpp"
@@ -50,6 +53,51 @@ json session_json(const core::SessionView& session, const ClientInfo* client) {
     object["sent"] = client->sent;
     object["outstanding"] = client->outstanding;
     return object;
+}
+
+/// What a request may know of sessions.
+struct SessionScreen {
+    std::vector<ServerId> servers;
+    std::optional<ShownSessions> shown{};  // nullopt: everything
+    bool hides_sessions = false;           // those that are not in `shown`
+
+    [[nodiscard]] const ShownSession* find(SessionId id) const {
+        return shown && shown->sessions.contains(id) ? &shown->sessions.at(id) : nullptr;
+    }
+
+    [[nodiscard]] core::SessionsAnswer page(const core::Inspector& member, SessionId from, std::size_t max) const {
+        if (!hides_sessions) return member.sessions_page(from, max);
+        core::SessionsAnswer answer{.total = shown->sessions.size()};
+        auto next = shown->sessions.lower_bound(from);
+        for (; next != shown->sessions.end() && answer.sessions.size() < max; ++next)
+            if (const auto session = member.session(next->first)) answer.sessions.push_back(*session);
+        if (next != shown->sessions.end()) answer.next = next->first;
+        return answer;
+    }
+
+    [[nodiscard]] json json_of(const core::SessionView& session, const ClientInfo* client) const {
+        auto object = session_json(session, client);
+        if (!shown) return object;
+        const auto* counted = find(session.id);
+        object["ephemerals"] = counted ? counted->ephemerals : 0;
+        object["watches"] = counted ? counted->watches : 0;
+        return object;
+    }
+};
+
+/// Only a session's member knows whether it is a team's, so an application asks all members by default.
+asio::awaitable<SessionScreen> screen_for(Services& services, TeamTurns& turns, const Call& call,
+                                          const TenantGrants& grants, SessionId only) {
+    const bool is_team = call.caller.role == AccessRole::kApplication;
+    SessionScreen screen{services.members.select(call.request.parameter("servers").value_or(is_team ? "all" : "this"))};
+    if (call.caller.role == AccessRole::kOperator || !grants.has_tenants()) co_return screen;
+
+    http::Permit turn;
+    if (is_team) turn = co_await turns.take(call);
+    screen.shown = co_await find_shown_sessions(services, call.caller, screen.servers, only);
+    screen.hides_sessions = is_team;
+    std::erase_if(screen.servers, [&](ServerId server) { return screen.shown->missing.contains(server); });
+    co_return screen;
 }
 
 json connection_json(const core::ConnectionStatus& connection) {
@@ -96,22 +144,25 @@ bool session_matches(SessionId id, const ClientInfo* client, std::string_view wa
            (client && (has(client->address) || std::ranges::any_of(client->identities, has)));
 }
 
-asio::awaitable<http::Response> get_sessions(Services& services, Call call) {
+asio::awaitable<http::Response> get_sessions(Services& services, TeamTurns& turns, Call call) {
+    const auto grants = co_await reading_grants_of(services.queries, call.caller);
     Parameters parameters(call.request);
     const auto page = page_of(parameters);
     const auto match = parameters.text("match").value_or("");
-    auto servers = services.members.select(parameters.text("servers"));
+    static_cast<void>(parameters.text("servers"));
     parameters.finish();
+    auto screen = co_await screen_for(services, turns, call, grants, SessionId::kNone);
+    auto& servers = screen.servers;
 
     json body{{"sessions", json::array()}};
     auto& listed = body["sessions"];
-    MissingMembers missing;
+    auto missing = screen.shown ? screen.shown->missing : MissingMembers();
     auto next = SessionId{page.from ? static_cast<std::int64_t>(*page.from) : INT64_MIN};
     const auto per_query = match.empty() ? page.limit : std::size_t{kPageMax};
     std::size_t searched = 0;
     do {
-        auto query = [next, per_query](server::QueryContext& context) {
-            return context.core().inspect().sessions_page(next, per_query);
+        auto query = [&screen, next, per_query](server::QueryContext& context) {
+            return screen.page(context.core().inspect(), next, per_query);
         };
         const auto slice = co_await ask(services.queries, std::move(query));
         ClientsRequest request;
@@ -129,7 +180,7 @@ asio::awaitable<http::Response> get_sessions(Services& services, Call call) {
                 next = session.id;
                 break;
             }
-            listed.push_back(session_json(session, client));
+            listed.push_back(screen.json_of(session, client));
         }
     } while (next != SessionId::kNone && listed.size() < page.limit && searched < kSessionsSearchedMax);
     body["next"] = next == SessionId::kNone ? json() : json(hex(next));
@@ -173,30 +224,37 @@ std::optional<SessionId> session_in(const Call& call) {
     return SessionId{static_cast<std::int64_t>(*id)};
 }
 
-asio::awaitable<http::Response> show_session(Services& services, Call call) {
+asio::awaitable<http::Response> show_session(Services& services, TeamTurns& turns, Call call) {
+    const auto grants = co_await reading_grants_of(services.queries, call.caller);
     Parameters parameters(call.request);
-    const auto servers = services.members.select(parameters.text("servers"));
+    static_cast<void>(parameters.text("servers"));
     parameters.finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
+    const auto screen = co_await screen_for(services, turns, call, grants, *id);
+    if (screen.hides_sessions && !screen.find(*id)) co_return no_session(call.rest);
+
     const ClientsRequest request{
-        .sessions = {*id}, .with_watches = true, .visibility = PathVisibility::of(call.caller)};
-    auto query = [id = *id, visibility = request.visibility](server::QueryContext& context) {
+        .sessions = {*id}, .with_watches = !screen.shown, .visibility = PathVisibility::of(call.caller)};
+    auto lists = screen.find(*id) ? *screen.find(*id) : ShownSession();
+    auto query = [&, id = *id](server::QueryContext& context) {
         const auto& core = context.core();
-        auto paths = core.inspect().ephemerals_of(id, kSessionPathsMax);
-        for (auto& path : paths) path = visibility.redact(core, std::move(path));
-        return std::pair(core.inspect().session(id), std::move(paths));
+        for (auto& path : core.inspect().ephemerals_of(id, screen.shown ? 0 : kSessionPathsMax))
+            if (request.visibility.redact(core, path)) lists.ephemeral_paths.push_back(std::move(path));
+        return core.inspect().session(id);
     };
-    const auto own = co_await ask(services.queries, std::move(query));
-    if (!own.first) co_return no_session(call.rest);
-    const auto found = co_await find_clients(services.members, servers, request);
+    const auto session = co_await ask(services.queries, std::move(query));
+    if (!session) co_return no_session(call.rest);
+    const auto found = co_await find_clients(services.members, screen.servers, request);
     const auto* client = found.find(*id);
-    auto body = session_json(*own.first, client);
-    body["ephemerals_paths"] = own.second;
+    if (client && !screen.shown) lists.watch_list = client->watch_list;
+
+    auto body = screen.json_of(*session, client);
+    body["ephemerals_paths"] = lists.ephemeral_paths;
     body["watches_list"] = json::array();
-    if (client)
-        for (const auto& [path, kinds] : client->watch_list)
-            body["watches_list"].push_back({{"path", path}, {"kinds", kinds}});
+    for (const auto& [path, kinds] : lists.watch_list)
+        body["watches_list"].push_back({{"path", path}, {"kinds", kinds}});
+    if (screen.shown) put_missing(body, screen.shown->missing);
     put_missing(body, found.missing);
     co_return json_reply(body);
 }
@@ -259,11 +317,14 @@ void add_session_routes(Router& router, Services& services) {
     const auto with = [&services](auto handler) {
         return [&services, handler](Call call) { return handler(services, std::move(call)); };
     };
+    const auto in_turns = [&services,
+                           turns = std::make_shared<TeamTurns>(TeamTurns::Lines::kOnePerCaller)](auto handler) {
+        return [&services, turns, handler](Call call) { return handler(services, *turns, std::move(call)); };
+    };
     serve_clients(services.members, services.queries);
-    router.add_list(kPageWorkBytes,
-                    reading_state({"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)}));
-    router.add_list(kPageWorkBytes,
-                    reading_state({"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)}));
+    serve_shown_sessions(services);
+    router.add_list(kPageWorkBytes, reading_state({"GET", "/api/v1/sessions", kReadsNodes, in_turns(get_sessions)}));
+    router.add_list(kPageWorkBytes, reading_state({"GET", "/api/v1/sessions/*", kReadsNodes, in_turns(show_session)}));
     router.add({"DELETE", "/api/v1/sessions/*", AccessRole::kOperator, with(close_session)});
     router.add_list(kPageWorkBytes, {"GET", "/api/v1/connections", AccessRole::kReader, with(get_connections)});
     router.add({"POST", "/api/v1/sessions", kWritesNodes, std::bind_front(open_owned, std::ref(services))});

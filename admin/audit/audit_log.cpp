@@ -159,7 +159,8 @@ bool is_user(std::string_view users, std::string_view wanted) {
 
 class Search {
 public:
-    Search(const config::AuditConfig& config, const AuditQuery& query) : query_(query), files_(open_files(config)) {
+    Search(const config::AuditConfig& config, const AuditQuery& query, const AuditScreen& is_shown)
+        : query_(query), is_shown_(is_shown), files_(open_files(config)) {
         if (query.since_ms > 0) since_ = audit_time(WallTime{query.since_ms});
     }
 
@@ -227,11 +228,12 @@ private:
                             is("result", query_.result) &&
                             (query_.user.empty() || is_user(audit_field(record, "user"), query_.user)) &&
                             (query_.path.empty() || znode::is_at_or_below(audit_field(record, "path"), query_.path)) &&
-                            found_.reached >= since_;
+                            found_.reached >= since_ && (!is_shown_ || is_shown_(record));
         if (wanted) found_.records.push_back({std::string(line), found_.reached, position_in(file, end)});
     }
 
     const AuditQuery& query_;
+    const AuditScreen& is_shown_;
     std::vector<File> files_;
     std::string since_;
     std::int64_t bytes_ = 0;
@@ -459,7 +461,9 @@ void AuditLog::reopen() {
 std::uint64_t AuditLog::written_count() const { return writer_ ? writer_->written.load() : 0; }
 std::uint64_t AuditLog::dropped_count() const { return writer_ ? writer_->dropped.load() : 0; }
 
-AuditResults AuditLog::search(const AuditQuery& query) const { return Search(config_, query).run(); }
+AuditResults AuditLog::search(const AuditQuery& query, const AuditScreen& is_shown) const {
+    return Search(config_, query, is_shown).run();
+}
 
 std::string audit_field(const json& record, const char* name) {
     const auto found = record.find(name);

@@ -23,6 +23,7 @@
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -68,6 +69,8 @@ struct AuditResults {
 /// A member of a record; empty if it is not a text.
 [[nodiscard]] std::string audit_field(const nlohmann::json& record, const char* name);
 
+using AuditScreen = std::function<bool(const nlohmann::json& record)>;
+
 class AuditLog {
 public:
     static constexpr std::size_t kWaitingBytesMax = 32 << 20;
@@ -92,7 +95,8 @@ public:
     [[nodiscard]] std::uint64_t dropped_count() const;
 
     /// Searches the current file and the older ones. Lines that are not audit records are skipped.
-    [[nodiscard]] AuditResults search(const AuditQuery& query) const;
+    /// So are the records that `is_shown` rejects, unless it is empty.
+    [[nodiscard]] AuditResults search(const AuditQuery& query, const AuditScreen& is_shown = {}) const;
 
 private:
     class Writer;

@@ -134,6 +134,7 @@ asio::awaitable<std::optional<client::Stat>> raise_aversion(client::Handle owner
     if (!error) {
         const auto [refused, stat] = co_await owner.set_acl(node, found.acl, kAsValue);
         if (!refused) co_return stat;
+        if (refused == client::Errc::kNoAuth) co_return found.stat;
         error = refused;
     }
     throw_unless_raced(error);

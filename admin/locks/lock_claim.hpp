@@ -9,7 +9,8 @@
 //   disconnect. withdraw() must never delete a node that was granted. So it deletes the node in one transaction with a
 //   check that an earlier contender exists.
 // - A retry increments the node's ACL version. An older request that sees this leaves the node in the queue. Writing
-//   the data instead would fire the watch of a LeaderLatch, which does not set it again.
+//   the data instead would fire the watch of a LeaderLatch, which does not set it again. A tenant's grant write
+//   allows no setACL. With it, an older request that times out ends the retry's wait too, but never its grant.
 #pragma once
 
 #include "base/ids.hpp"

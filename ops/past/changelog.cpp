@@ -139,7 +139,8 @@ private:
     void add(const backup::Transaction& transaction) {
         const auto& header = transaction.header;
         const auto& since = query_.since;
-        const bool too_early = since.zxid ? header.zxid <= *since.zxid : header.time_ms < since.time_ms;
+        const bool too_early = header.zxid <= query_.earliest ||
+                               (since.zxid ? header.zxid <= *since.zxid : header.time_ms < since.time_ms);
         if (too_early && changes_.total() == 0) {
             begin_after(header.zxid, Limit::kSince);
             log_.begin_ms.reset();

@@ -27,6 +27,7 @@ struct ChangelogQuery {
     bool with_values = false;
     std::size_t bytes_max = 64 << 20;  // of memory, roughly
     std::int64_t transactions_max = kChangelogTransactionsMax;
+    Zxid earliest{};  // the caller may see only the changes after it, whatever `since` says
 };
 
 struct Changelog {

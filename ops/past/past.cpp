@@ -184,7 +184,10 @@ Result<Past> read_past_subtree(const PastQuery& query, const backup::HistoryChai
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
     const auto& [zxid, time_ms] = query.target;
     const auto target = ZABD_TRY(zxid ? *zxid : backup::zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server));
-    PastSubtreeReader look(query, target, server);
+    if (target < query.earliest && !query.moves_to_earliest)
+        return failure(ErrorKind::kBadConfig, "the tenant was added at zxid=" + hex(query.earliest) +
+                                                  ", and only an operator can go further back. Give a later time");
+    PastSubtreeReader look(query, std::max(target, query.earliest), server);
     auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
     if (read && server != nullptr) read = look.read_server();
     if (!read) return std::unexpected(read.error());

@@ -83,6 +83,8 @@ struct PastQuery {
     bool with_changes = true;          // false: nothing after the target is read
     bool grouped = false;              // a recursive delete is one change
     std::size_t bytes_max = SIZE_MAX;  // of memory for the subtree, roughly
+    Zxid earliest{};                   // the caller may not see the states before it, so such a target is refused
+    bool moves_to_earliest = false;    // instead of being refused
 };
 
 /// `archive` or `server` may be nullptr.

@@ -26,7 +26,7 @@ ROUTES = {
     "monitor": rf"{PUBLIC}|{DESCRIPTION}|GET (/metrics|ensemble|history|stages|storage)"
                rf"|GET (?!{OF_OPERATORS}|{WITH_PATHS})/commands.*",
     "application": rf"{PUBLIC}|{DESCRIPTION}|GET (changes\*|events|whoami)|POST (multi|sessions(/renew|/close)?)"
-                   r"|\w+ (tree|raw|acl|copy|move|import|locks/|elections/)\*",
+                   r"|\w+ (tree|raw|acl|copy|move|import|locks/|elections/)\*|GET (can|tenants(/\*)?)",
     "reader": rf"GET (?!{OF_OPERATORS}).*",
     "operator": r".*",
 }
@@ -46,7 +46,8 @@ def server(tmp_path_factory):
 def admits(server, method, pattern, **caller):
     """The unknown parameter keeps the API's handlers from doing anything."""
     path = re.sub(r"/?(\*|{\w+})", "/x", pattern)
-    return server.http(method, f"{path}?unknown", **caller).status not in (401, 403)
+    query = "unknown=1" if "undo" in pattern else "unknown"     # an empty value is refused before the tenants are asked
+    return server.http(method, f"{path}?{query}", **caller).status not in (401, 403)
 
 
 @pytest.mark.parametrize("role, caller", CALLERS)
