@@ -135,9 +135,7 @@ asio::awaitable<Twins> Handle::create_twins(const std::string& path, const std::
 
 asio::awaitable<void> Handle::ensure_path(std::string path, const CreateOptions& options) const {
     const auto engine = alive();
-    const auto* acl = options.acl ? options.acl : engine->default_acl().get();
-    return make_path(engine, std::move(path), options.mode, acl ? *acl : open_acl(),
-                     acl ? PathEnd::kNode : PathEnd::kParent);
+    return make_path(engine, std::move(path), options.mode, engine->acl_of(options), PathEnd::kNode);
 }
 
 asio::awaitable<void> Handle::ensure_parent(std::string_view path, const CreateOptions& options) const {

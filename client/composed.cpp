@@ -2,13 +2,13 @@
 
 #include "client/as_value.hpp"
 #include "client/engine.hpp"
-#include "client/parent_acl.hpp"
 #include "client/random_id.hpp"
 #include "client/request_description.hpp"
 #include "client/typed_call.hpp"
 #include "wire/contenders.hpp"
 #include "wire/disposable.hpp"
 #include "wire/hidden_digests.hpp"
+#include "wire/inherited_acl.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -217,23 +217,17 @@ public:
         return create(std::move(path), acl_);
     }
 
+    /// A parent decides who may delete its children, so an ACL that the caller has named protects the parents too.
     [[nodiscard]] asio::awaitable<error_code> create_parent(std::string path) const {
-        auto read = maker_.get_acl(path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)), {});
-        read.after_sync = true;
-        const auto [unread, above] = co_await send_request<NodeAcl>(engine_, std::move(read));
-        if (unread && unread != Errc::kNoAuth) co_return unread;
-        const auto inherited = unread ? creator_acl() : inherited_acl(above.acl);
         std::vector candidates{&acl_};
         if (const auto& by_default = engine_->acl_of({}); by_default != acl_) candidates.push_back(&by_default);
         for (const auto* acl : candidates) {
-            if (*acl == open_acl() || (is_open(*acl) && !is_open(inherited))) continue;
+            if (*acl == parent_acl() || wire::anybody_may(wire::kCreate, *acl)) continue;
             const auto error = co_await try_with_child(path, *acl);
             if (!error) co_return co_await create(path, *acl);
             if (error != Errc::kNoAuth) co_return error;
         }
-        const auto error = co_await create(path, inherited);
-        if (error != Errc::kInvalidAcl) co_return error;
-        co_return co_await create(path, without_creator(inherited));
+        co_return co_await create(path, parent_acl());
     }
 
 private:
@@ -257,7 +251,7 @@ private:
     [[nodiscard]] asio::awaitable<error_code> try_with_child(std::string path, const AclList& acl) const {
         const auto child = path + "/_";
         Multi trial;
-        trial.create(path, {}, {.acl = &acl}).create(child).check(child, 1);
+        trial.create(path, {}, {.acl = &acl}).create(child, {}, {.acl = &acl}).check(child, 1);
         const auto [error, results] = co_await send_request<std::vector<MultiResult>>(engine_, maker_.multi(trial, {}));
         co_return error == Errc::kBadVersion ? error_code() : error;
     }

@@ -22,12 +22,12 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
 /// For ensure_path(): the nodes are disposable (wire/disposable.hpp), or just persistent if their ACL lets us not write.
 inline constexpr auto kDisposable = static_cast<CreateMode>(-1);
 
-/// The last node of a path gets the given ACL, or that of a parent. An ancestor does too, and is needed only for a child.
-enum class PathEnd : std::uint8_t { kNode, kParent, kAncestor };
+/// What the last node of a path is. kNode gets the given ACL in any case. An ancestor is needed only for a child.
+enum class PathEnd : std::uint8_t { kNode, kAncestor };
 
 /// Client::ensure_path() and ensure_parent().
 boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl,
-                                       PathEnd last = PathEnd::kNode);
+                                       PathEnd last);
 
 /// Resets the sequence counter of a node.
 /// Replaces a node without children by a persistent one with its data and ACL, in one transaction. Does nothing if

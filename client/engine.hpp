@@ -90,7 +90,7 @@ public:
     /// Null if the options have none.
     [[nodiscard]] const std::shared_ptr<const AclList>& default_acl() const { return default_acl_; }
     [[nodiscard]] const AclList& acl_of(const CreateOptions& options) const {
-        return options.acl ? *options.acl : default_acl_ ? *default_acl_ : open_acl();
+        return options.acl ? *options.acl : default_acl_ ? *default_acl_ : parent_acl();
     }
     /// See Handle::report().
     void report(const Failure& failure) const;

@@ -5,7 +5,7 @@
 //
 //     if (error == client::Errc::kNoNode) ...
 //
-// Was it applied? kNotSent means that the request never left this process, so it had no effect. After kConnectionLoss,
+// Was it applied? kNotSent means that no server has taken up the request, so it had no effect. After kConnectionLoss,
 // kOperationTimeout, kSessionExpired, kClosed, kMarshallingError and operation_aborted (cancelled) the request may have
 // been applied: may_have_been_applied() is true for these. All other codes are the server's reply, or the client
 // refused to send the request.

@@ -66,7 +66,7 @@ struct Options {
     /// If set, it makes each connection, in place of TCP and TLS. It returns a connected stream socket, which the
     /// client then owns, or -1 with errno set. It must neither block nor fork.
     std::function<int()> open_socket{};
-    /// Of new nodes for which a call or a recipe names none. Empty: open_acl().
+    /// Of new nodes for which a call or a recipe names none. Empty: parent_acl().
     AclList default_acl{};
     /// Servers that have lost their data refuse a client that has seen a later zxid. If this is set, the client gives up
     /// its session once that has timed out, and starts a new one there. Values and fencing tokens may then go back.

@@ -52,6 +52,7 @@ std::int64_t feed_id_in(std::string_view request_body) {
 Protocol::Protocol(const Options& options, std::string chroot)
     : options_(options),
       splitter_(options_.reply_bytes_max),
+      inheritance_(options_.request_bytes_max),
       session_(options_.session.value_or(Session())),
       heartbeat_(options_.session_timeout),
       router_(std::move(chroot)) {}
@@ -90,6 +91,7 @@ Protocol::Number Protocol::submit(Request request, std::unique_ptr<Call> call, I
     const auto deadline = now + (request.timeout > Millis(0) ? request.timeout : options_.operation_timeout);
     first_deadline_ = std::min(first_deadline_, deadline);
     requests_.add();
+    if (request.inherits) inheritance_.tick(now);
     if (request.op != OpCode::kAuth) return queue_.submit(std::move(request), std::move(call), now, deadline);
     wire::InPlaceEncoder(request.frame.data()).put_int(kXidAuth);
     if (established()) queue_.add_unmatched(request.frame);
@@ -179,6 +181,7 @@ void Protocol::disconnected(Instant now) {
     if (phase_ == Phase::kDown) return;
     phase_ = Phase::kDown;
     preface_.clear();
+    inheritance_ = AclInheritance(options_.request_bytes_max);
     const auto [lost, repeated] = queue_.rewind(options_.retry_reads);
     if (closing_) {
         if (const auto call = std::move(close_call_)) call->finish({}, {});
@@ -289,6 +292,10 @@ void Protocol::handle_reply(std::string_view frame, Instant now) {
             // After the last of these replies, all events up to its zxid have arrived.
             if (replay_.rearmed() && header.error == wire::ErrorCode::kOk) session_.saw(header.zxid);
             return;
+        case AclInheritance::kXid:
+            if (header.zxid.value != kZxidUnknown.value) session_.saw(header.zxid);
+            if (!inheritance_.handle_lookup(as_error(header.error), in.rest())) fault_ = "invalid reply to getACL";
+            return;
         default: break;
     }
     if (!queue_.expects(header.xid)) {
@@ -296,9 +303,12 @@ void Protocol::handle_reply(std::string_view frame, Instant now) {
         return;
     }
     if (header.zxid.value != kZxidUnknown.value) session_.saw(header.zxid);
-    const auto request = queue_.answer(as_error(header.error));
+    std::optional reply = AclInheritance::Reply{as_error(header.error), in.rest()};
+    if (queue_.first_inherits()) reply = inheritance_.handle_reply(queue_, *reply, now);
+    if (!reply) return;
+    const auto request = queue_.answer(reply->error);
     heartbeat_.answered(request.asked);
-    finish(request, in.rest(), now);
+    finish(request, reply->body, now);
 }
 
 void Protocol::finish(const RequestQueue::Answered& request, std::string_view body, Instant now) {
@@ -350,9 +360,11 @@ void Protocol::handle_auth_reply(std::error_code error) {
     if (*call) (*call)->finish(error ? make_error_code(Errc::kAuthFailed) : error, {});
 }
 
-std::string_view Protocol::to_send() const {
-    if (!preface_.empty()) return preface_;
-    return established() ? queue_.to_send() : std::string_view();
+std::string_view Protocol::to_send() {
+    if (!preface_.empty() || !established()) return preface_;
+    if (closing_) return queue_.to_send();  // no request is left that could be sent again
+    inheritance_.advance(queue_, preface_);
+    return preface_.empty() ? inheritance_.sendable(queue_) : std::string_view(preface_);
 }
 
 void Protocol::sent(std::size_t bytes, Instant now) {
@@ -365,7 +377,8 @@ void Protocol::sent(std::size_t bytes, Instant now) {
 
 void Protocol::ping(Instant now) {
     if (!established() || closing_ || heartbeat_.awaits_ping_reply()) return;
-    queue_.add_unmatched(frame_of(wire::kXidPing, OpCode::kPing));
+    const auto frame = frame_of(wire::kXidPing, OpCode::kPing);
+    inheritance_.holds() ? append_framed(preface_, frame) : queue_.add_unmatched(frame);
     heartbeat_.pinged(now);
 }
 

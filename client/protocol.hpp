@@ -8,11 +8,12 @@
 // - Engine decides when to connect. It calls connected() and disconnected(), passes what it reads to receive(), writes
 //   what to_send() returns, and reports the written bytes with sent(). After each input, if fault() is set, it closes
 //   the connection and calls disconnected(). It calls tick() by next_wakeup() at the latest.
-// - RequestQueue, AddedIdentities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each keep a part of
-//   the state. Protocol keeps the connection's phase and the client's State, and completes the calls.
+// - RequestQueue, AclInheritance, AddedIdentities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each
+//   keep a part of the state. Protocol keeps the connection's phase and the client's State, and completes the calls.
 #pragma once
 
 #include "base/time.hpp"
+#include "client/acl_inheritance.hpp"
 #include "client/added_identities.hpp"
 #include "client/call.hpp"
 #include "client/counters.hpp"
@@ -76,7 +77,8 @@ public:
     /// Gives up the session as if it had expired, and all knowledge of zxids. There must be no connection.
     void start_afresh();
     void receive(std::string_view bytes, Instant now);
-    [[nodiscard]] std::string_view to_send() const;
+    /// A request that inherits its ACL may count as sent once this has returned it.
+    [[nodiscard]] std::string_view to_send();
     void sent(std::size_t bytes, Instant now);
     void tick(Instant now);
     /// See Client::ping().
@@ -145,8 +147,10 @@ private:
     bool served_ = false;
     const char* fault_ = nullptr;
     wire::FrameSplitter splitter_;
-    std::string preface_;             // connect request, login, identities and watches: sent before the requests
+    std::string preface_;             // sent before the queue: connect request, login, identities, watches, and what
+                                      // inheritance_ has made
     std::optional<SaslLogin> login_;  // until the requests begin, if the client logs in
+    AclInheritance inheritance_;
 
     KnownSession session_;
     Heartbeat heartbeat_;

@@ -4,6 +4,7 @@
 #include "client/event_queue.hpp"
 #include "wire/children_page.hpp"
 #include "wire/czxid_conditions.hpp"
+#include "wire/inherited_acl.hpp"
 #include "wire/jute.hpp"
 #include "wire/owner_query.hpp"
 #include "wire/place_request.hpp"
@@ -74,6 +75,12 @@ std::string RequestMaker::absolute_new(Request& request, std::string_view path, 
     return chroot_ + std::string(path);
 }
 
+const AclList& RequestMaker::acl_of_new(Request& request, const AclList* named) const {
+    const auto& acl = named ? *named : default_acl_ ? *default_acl_ : parent_acl();
+    request.inherits = request.inherits || wire::asks_for_parent_acl(acl);
+    return acl;
+}
+
 Request RequestMaker::path_request(OpCode op, std::string_view path, const CallOptions& options) const {
     Request request{.op = op, .repeatable = true, .timeout = options.timeout};
     check_path(request, path);
@@ -101,10 +108,10 @@ Request RequestMaker::create(std::string_view path, std::string_view data, const
     if (request.op == OpCode::kError) request.error = Errc::kBadArguments;
     wire::Encoder out(request.frame);
     wire::encode(out, wire::RequestHeader{0, request.op});
-    encode_create(out, request.op,
-                  {request.path, null_if_empty(data, options.null_data), options.acl ? *options.acl : default_acl(),
-                   options.mode},
-                  options.ttl.count());
+    encode_create(
+        out, request.op,
+        {request.path, null_if_empty(data, options.null_data), acl_of_new(request, options.acl), options.mode},
+        options.ttl.count());
     return request;
 }
 
@@ -159,7 +166,7 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
             default:
                 encode_create(out, operation.op,
                               {path, null_if_empty(operation.data, operation.null_data),
-                               operation.acl ? *operation.acl : default_acl(), operation.mode},
+                               acl_of_new(request, operation.acl ? &*operation.acl : nullptr), operation.mode},
                               operation.ttl_ms);
         }
         request.operations.emplace_back(operation.op, std::move(path));

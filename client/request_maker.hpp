@@ -31,6 +31,7 @@ struct Request {
     std::error_code error{};
     bool repeatable = false;  // safe to retry after a connection loss
     bool after_sync = false;  // send a sync of `path` first; if the sync fails, a read fails with its error
+    bool inherits = false;    // it creates a node with parent_acl()
     Millis timeout{0};        // 0: the client's default
     std::string path{};       // includes the chroot; empty for operations without a path, or with several
     std::vector<std::pair<wire::OpCode, std::string>> operations{};  // of a multi, for the text of an error
@@ -54,7 +55,7 @@ wire::OpCode create_op(CreateMode mode, Millis ttl);
 
 class RequestMaker {
 public:
-    /// `default_acl`: null means open_acl().
+    /// `default_acl`: null means parent_acl().
     explicit RequestMaker(std::string chroot, std::shared_ptr<const AclList> default_acl = nullptr)
         : chroot_(std::move(chroot)), default_acl_(std::move(default_acl)) {}
 
@@ -91,7 +92,8 @@ private:
     [[nodiscard]] Request read(wire::OpCode op, std::string_view path, const ReadOptions& options,
                                WatchKind kind) const;
     [[nodiscard]] Request path_request(wire::OpCode op, std::string_view path, const CallOptions& options) const;
-    [[nodiscard]] const AclList& default_acl() const { return default_acl_ ? *default_acl_ : open_acl(); }
+    /// The ACL of a node that `request` creates. `named` may be null.
+    [[nodiscard]] const AclList& acl_of_new(Request& request, const AclList* named) const;
 
     std::string chroot_;
     std::shared_ptr<const AclList> default_acl_;

@@ -29,6 +29,7 @@ RequestNumber RequestQueue::submit(Request&& request, std::unique_ptr<Call> call
     auto& entry = append(request.frame, request.op, now);
     entry.deadline = deadline;
     entry.repeatable = request.repeatable;
+    entry.inherits = request.inherits;
     entry.guarded = request.after_sync;
     entry.call = std::move(call);
     if (!request.watch.expired()) {
@@ -68,6 +69,37 @@ void RequestQueue::sent(std::size_t bytes) {
     trim();
 }
 
+std::string_view RequestQueue::to_send_before_inheriting() const {
+    constexpr std::ptrdiff_t kSearchedMax = 4096;  // so a long backlog is not searched again for each write
+    const auto unsent = to_send();
+    if (unsent.empty()) return unsent;
+    const auto first = std::ranges::lower_bound(entries_, sent_, {}, &Entry::begin);
+    const auto end = std::find_if(first, first + std::min(kSearchedMax, entries_.end() - first),
+                                  [](const Entry& entry) { return entry.inherits; });
+    return end == entries_.end() ? unsent : unsent.substr(0, static_cast<std::size_t>(end->begin - sent_));
+}
+
+std::optional<RequestQueue::Queued> RequestQueue::unsent_at(std::size_t offset) const {
+    if (offset >= to_send().size()) return std::nullopt;
+    const auto entry = std::ranges::lower_bound(entries_, sent_ + offset, {}, &Entry::begin);
+    if (entry == entries_.end() || entry->begin != sent_ + offset) return std::nullopt;
+    return view_of(*entry);
+}
+
+RequestQueue::Queued RequestQueue::view_of(const Entry& entry) const {
+    const auto begin = entry.begin + wire::kFramePrefixBytes;
+    return {entry.number, entry.op, entry.inherits,
+            std::string_view(stream_).substr(static_cast<std::size_t>(begin - base_),
+                                             static_cast<std::size_t>(entry.end - begin))};
+}
+
+bool RequestQueue::take_back_first() {
+    const auto& entry = entries_.front();
+    if (!entry.call || entry.end != sent_) return false;
+    sent_ = entry.begin;
+    return true;
+}
+
 RequestQueue::Answered RequestQueue::answer(std::error_code error) {
     ZABD_ASSERT(!entries_.empty());
     auto entry = std::move(entries_.front());
@@ -79,11 +111,9 @@ RequestQueue::Answered RequestQueue::answer(std::error_code error) {
         if (const auto guard_error = std::exchange(guard_error_, {}); guard_error && entry.repeatable)
             error = guard_error;
     }
-    const auto body_begin = entry.begin + wire::kFramePrefixBytes + kRequestHeaderBytes;
     return {.number = entry.number,
             .op = entry.op,
-            .body = std::string_view(stream_).substr(static_cast<std::size_t>(body_begin - base_),
-                                                     static_cast<std::size_t>(entry.end - body_begin)),
+            .body = view_of(entry).frame.substr(kRequestHeaderBytes),
             .asked = entry.asked,
             .error = error,
             .call = std::move(entry.call),

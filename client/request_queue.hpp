@@ -15,6 +15,7 @@
 #include "client/call.hpp"
 #include "client/event_router.hpp"
 #include "client/request_maker.hpp"
+#include "wire/frame.hpp"
 #include "wire/opcodes.hpp"
 
 #include <cstddef>
@@ -22,6 +23,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -46,6 +48,26 @@ public:
 
     [[nodiscard]] std::string_view to_send() const;
     void sent(std::size_t bytes);
+
+    // For AclInheritance:
+    struct Queued {
+        RequestNumber number = 0;
+        wire::OpCode op{};
+        bool inherits = false;
+        std::string_view frame{};  // header and body; valid until the queue changes
+
+        /// What it takes of to_send().
+        [[nodiscard]] std::size_t bytes() const { return wire::kFramePrefixBytes + frame.size(); }
+    };
+    /// The beginning of to_send(). It has no first byte of a request that inherits, and may end before another request.
+    [[nodiscard]] std::string_view to_send_before_inheriting() const;
+    /// The request that begins at this offset of to_send(), if one does.
+    [[nodiscard]] std::optional<Queued> unsent_at(std::size_t offset) const;
+    /// The request to which the next reply belongs. There must be one.
+    [[nodiscard]] Queued first() const { return view_of(entries_.front()); }
+    [[nodiscard]] bool first_inherits() const { return entries_.front().inherits; }
+    /// Makes that request unsent again. False: it was cancelled, or something was sent after it.
+    [[nodiscard]] bool take_back_first();
 
     /// A request that has got its reply.
     struct Answered {
@@ -107,6 +129,7 @@ private:
         Xid xid = 0;
         wire::OpCode op{};
         bool repeatable = false;
+        bool inherits = false;
         bool guards_next = false;  // a sync for the next request, which fails if the sync fails
         bool guarded = false;      // the previous entry is such a sync
     };
@@ -121,6 +144,7 @@ private:
     Calls extract_lost(const Condition& lost);
     /// The request for which this sync was sent; nullptr if that request was removed.
     [[nodiscard]] const Entry* guarded_by(const Entry& guard) const;
+    [[nodiscard]] Queued view_of(const Entry& entry) const;
     [[nodiscard]] bool was_sent(const Entry& entry) const { return entry.begin < sent_; }
 
     std::string stream_;  // bytes of requests, starting at position base_

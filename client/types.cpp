@@ -1,12 +1,18 @@
 #include "client/types.hpp"
 
 #include "client/process.hpp"
+#include "wire/inherited_acl.hpp"
 
 namespace zabd::client {
 
 // These keep pointers, because g++ 14 warns that a reference would dangle.
 const AclList& open_acl() {
     static const auto* const kAcl = &immortal<AclList>(AclList{{wire::kAllPermissions, {"world", "anyone"}}});
+    return *kAcl;
+}
+
+const AclList& parent_acl() {
+    static const auto* const kAcl = &immortal<AclList>(wire::parent_acl());
     return *kAcl;
 }
 

@@ -34,6 +34,9 @@ inline constexpr std::int32_t kAnyVersion = -1;
 
 /// Everybody may do everything.
 const AclList& open_acl();
+/// For a new node: the entries of its parent's ACL. If one of them lets a caller create nodes but not use them fully,
+/// the creator also gets all permissions. This is the default.
+const AclList& parent_acl();
 /// The creator (any of its identities from add_auth) may do everything, others nothing.
 const AclList& creator_acl();
 /// Everybody may read, and nothing else.

@@ -4,6 +4,7 @@
 #include "recipes/paths.hpp"
 #include "recipes/read_together.hpp"
 #include "recipes/sequence_reset.hpp"
+#include "wire/inherited_acl.hpp"
 #include "wire/place_request.hpp"
 
 #include <boost/system/system_error.hpp>
@@ -25,14 +26,9 @@ namespace {
 
 /// `acl` keeps strangers from deleting, but `path` exists, and its own ACL lets anybody delete a contender.
 asio::awaitable<bool> path_undoes_acl(Handle client, std::string path, client::AclList acl) {
-    const auto anybody_deletes = [](const client::AclList& list) {
-        return std::ranges::any_of(list, [](const auto& entry) {
-            return entry.id.scheme == "world" && (entry.permissions & wire::kDelete) != 0;
-        });
-    };
-    if (anybody_deletes(acl)) co_return false;
+    if (wire::anybody_may(wire::kDelete, acl)) co_return false;
     const auto [error, found] = co_await client.get_acl(path, as_value);
-    co_return !error && anybody_deletes(found.acl);
+    co_return !error && wire::anybody_may(wire::kDelete, found.acl);
 }
 
 struct PlaceAnswer {

@@ -157,7 +157,7 @@ struct Options {
     /// Gets what has failed while no call waited for it: a node or a registration that cannot be created again, or a node
     /// that a destructor cannot delete. It must not block or use the client. If empty, the error goes to standard error.
     std::function<void(const Error&)> on_background_error{};
-    std::vector<Acl> default_acl{};  // of new nodes for which a call names none; empty: open to everybody
+    std::vector<Acl> default_acl{};  // of new nodes for which a call names none; empty: that of their parent
     /// Servers that have lost their data refuse a client that has seen a later zxid. If this is set, the client gives up
     /// its session once that has timed out, and starts a new one there. Values and fencing tokens may then go back.
     bool accept_older_state = false;
@@ -280,8 +280,8 @@ public:
     /// Returns the path, with the number of a sequential node. An empty `acl` means Options::default_acl.
     std::string create(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                        const std::vector<Acl>& acl = {});
-    /// The same, but first creates missing ancestors: persistent and without data. They get the node's ACL, unless it
-    /// would shut this client out or open a protected subtree. Then they inherit the protection of their parent.
+    /// The same, but first creates missing ancestors: persistent and without data. They get `acl` too, unless it lets
+    /// everybody create children, or this client none. Then they are created as if the call had named no ACL.
     std::string create_with_parents(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                                     const std::vector<Acl>& acl = {});
     /// Creates the node and its ancestors, as far as they are missing.

@@ -16,7 +16,7 @@ constexpr std::size_t kAclEntryBytes = 12;
 }  // namespace
 
 Bounds Bounds::of_parts() const {
-    return {std::min(request_bytes, kPartBytes), std::min(steps, kPartSteps), chroot_bytes};
+    return {std::min(request_bytes, kPartBytes), std::min(steps, kPartSteps), chroot_bytes, parent_acl_bytes};
 }
 
 Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, const AddStep& add) {
@@ -24,6 +24,7 @@ Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, 
         Transaction made;
         made.bytes_ = kOperationBytes;
         made.chroot_bytes_ = bounds.chroot_bytes;
+        made.parent_acl_bytes_ = bounds.parent_acl_bytes;
         for (made.end_ = begin; made.end_ < begin + steps && made.bytes_ <= bytes_max; ++made.end_)
             add(made.end_, made);
         return made;
@@ -40,6 +41,10 @@ void Transaction::create(const std::string& path, std::string_view data, const c
     multi_.create(path, data, options);
     note_probe(path, false);
     note(path, data.size());
+    if (*options.acl == client::parent_acl() && parent_acl_bytes_ != 0) {
+        bytes_ += parent_acl_bytes_;
+        return;
+    }
     for (const auto& entry : *options.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
 
@@ -62,8 +67,8 @@ void Transaction::check(const std::string& path, const Condition& condition) {
 }
 
 void Transaction::check_creations(const std::string& parent, const std::string& suffix) {
-    const auto prefix = child_of(parent, "zabd-move-");
-    multi_.create(prefix, "", {.mode = client::CreateMode::kPersistentSequential});
+    const auto prefix = child_of(parent, "zabd-move-");  // nobody sees this node, so its ACL does not matter
+    multi_.create(prefix, "", {.mode = client::CreateMode::kPersistentSequential, .acl = &client::open_acl()});
     note(parent, kOperationBytes);
     multi_.remove(prefix + suffix);
     note(parent, kOperationBytes);

@@ -19,6 +19,7 @@ struct Bounds {
     std::size_t request_bytes = 900'000;  // below the default jute.maxbuffer
     std::size_t steps = SIZE_MAX;         // of one transaction
     std::size_t chroot_bytes = 0;         // the client adds them to each path
+    std::size_t parent_acl_bytes = 0;     // of the ACL that a create with client::parent_acl() gets, if known
 
     /// For work that cannot be one transaction anyway.
     [[nodiscard]] Bounds of_parts() const;
@@ -88,6 +89,7 @@ private:
     std::set<std::string> parents_checked_;
     std::size_t bytes_ = 0;
     std::size_t chroot_bytes_ = 0;
+    std::size_t parent_acl_bytes_ = 0;
     std::size_t end_ = 0;
 };
 

@@ -34,8 +34,8 @@ TEST_CASE("simple: created parents never open a protected subtree", "[simple]") 
         {"an open node", {kCreator}, {open}, "ann:31"},
         {"a read-only node", {kCreator}, {kReaders}, "ann:31"},
         {"a node for somebody else", {open}, {ben}, "anyone:31"},
-        {"digests are hidden", {{15, "auth", ""}, ben, kReaders}, {}, "anyone:1 ann:31"},
-        {"the ACL cannot be read", {{4, "auth", ""}}, {}, "ann:31"},
+        {"a node for all to fill", {kCreator}, {kCreator, {4, "world", "anyone"}}, "ann:31"},
+        {"the creator lacks permissions", {{15, "ip", "127.0.0.1"}}, {}, "127.0.0.1:15 ann:31"},
     }));
     CAPTURE(c.name);
     const Site site;
@@ -48,11 +48,33 @@ TEST_CASE("simple: created parents never open a protected subtree", "[simple]") 
     CHECK(client.children("/app/a") == std::vector<std::string>{"b"});
 }
 
-TEST_CASE("simple: a client without an identity creates parents where it may only create", "[simple]") {
+TEST_CASE("simple: a client without an identity opens nothing where it may only create and read", "[simple]") {
     const Site site;
     Client client(site.connection_string());
-    client.create("/inbox", "", Mode::kPersistent, {{4, "world", "anyone"}});
+    client.create("/inbox", "", Mode::kPersistent, {{5, "world", "anyone"}});
     CHECK(client.create_with_parents("/inbox/a/b") == "/inbox/a/b");
+    CHECK(acl_at(client, "/inbox/a") == "anyone:5");
+    CHECK(acl_at(client, "/inbox/a/b") == "anyone:5");
+}
+
+TEST_CASE("simple: without a default ACL, all that a client creates gets that of its parent", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    client.add_auth("digest", "ann:secret");
+    client.set_acl("/", {kCreator, kReaders});
+    client.create_with_parents("/a/b");
+    client.ensure_path("/c/d");
+    client.commit(Transaction().create("/e").create("/e/f"));
+    Counter(client, "/counter").add(1);
+    const auto grant = Lock(client, "/lock").acquire();
+    const EphemeralNode node(client, "/g/h");
+    Queue(client, "/queue").put("x");
+    const auto entry = "/queue/" + client.children("/queue").at(0);
+    for (const auto* path : {"/a", "/a/b", "/c", "/c/d", "/e", "/e/f", "/counter", "/lock", grant.path().c_str(), "/g",
+                             "/g/h", "/queue", entry.c_str()}) {
+        CAPTURE(path);
+        CHECK(acl_at(client, path) == "ann:31 anyone:1");
+    }
 }
 
 TEST_CASE("simple: all that a client creates gets its default ACL", "[simple]") {

@@ -43,8 +43,9 @@ TEST_CASE("requests are as other clients make them", "[client]") {
         Make make;
     };
     const std::vector<Case> cases{
-        {"create2", 0, [](auto& make) { return make.create("/c2", "data", {}); }},
-        {"createContainer", 0, [](auto& make) { return make.create("/cont", "", {.mode = CreateMode::kContainer}); }},
+        {"create2", 0, [](auto& make) { return make.create("/c2", "data", {.acl = &open_acl()}); }},
+        {"createContainer", 0,
+         [](auto& make) { return make.create("/cont", "", {.mode = CreateMode::kContainer, .acl = &open_acl()}); }},
         {"delete_ok", 1, [](auto& make) { return make.remove("/del", {}); }},
         {"delete_bad_version", 0, [](auto& make) { return make.remove("/v", {.version = 5}); }},
         {"exists_ok", 0, [](auto& make) { return make.exists("/v", {}); }},
