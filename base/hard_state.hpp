@@ -18,9 +18,15 @@ namespace zabd {
 inline constexpr std::size_t kClusterSecretBytes = 32;
 using ClusterSecret = std::array<unsigned char, kClusterSecretBytes>;
 
-/// Whether a server has the operations of wire/keeper.hpp. Without an entry, that is unknown.
-using KeeperSupport = std::map<ServerId, bool>;
-inline constexpr std::size_t kKeeperSupportMax = 120;  // entries that can be stored
+/// What a server has beyond ZooKeeper. Each level includes those before it.
+enum class Support : std::uint8_t {
+    kNothing,
+    kKeeper,   // the operations of wire/keeper.hpp
+    kTenants,  // it enforces tenants
+};
+/// Without an entry, a server's support is unknown.
+using MemberSupport = std::map<ServerId, Support>;
+inline constexpr std::size_t kMemberSupportMax = 120;  // entries that can be stored
 
 /// A file copy may lack promises and transactions that the server has acknowledged since it was taken.
 enum class Provenance : std::uint8_t {
@@ -51,10 +57,12 @@ struct HardState {
     Timelines timelines{};
     bool fenced = false;  // this history has met its successor (zab/succession.hpp)
     /// Of the other members (zab/peer_reports.hpp). It may be lost, for example in a downgrade.
-    KeeperSupport keeper_support{};
+    MemberSupport member_support{};
     Provenance provenance = Provenance::kOwn;
     /// The longest timeout among the sessions that the restore of this history has ended.
     std::chrono::seconds former_timeout{0};
+    /// The state has tenants, or a record in the log adds one (zab/tenant_guard.hpp).
+    bool has_tenants = false;
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

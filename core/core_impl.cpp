@@ -55,6 +55,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     work_.grant(options_.work_per_step);
     work_.begin_time_slice(options_.work_per_time_slice);
     pipeline_.step_zab(zab::Tick{now_.wall}, out);
+    if (role_.serving()) pipeline_.report_tenants(false, out);
     router_.update_windows();
     election_.report_if_due(out);
     const auto served = upkeep_.time_passed(out);
@@ -253,6 +254,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     first_tenants_.begin_serving(out);
     clients_.lock_delay().begin_serving(out);
     clients_.handshakes().leader_found(seen, changed.confirmed_before, out);
+    pipeline_.report_tenants(true, out);
 }
 
 void CoreImpl::applied(const Applied& applied, Outputs& out) {

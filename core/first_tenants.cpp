@@ -26,9 +26,12 @@ std::string creation_of_records(const std::vector<std::string>& names) {
 
 }  // namespace
 
+bool awaits_first_tenants(const Options& options, const znode::Tree& tree) {
+    return !options.first_tenants.empty() && tree.node_count() == kBuiltInNodes;
+}
+
 void FirstTenants::begin_serving(Outputs& out) {
-    due_ = role_.leads() && !core_.options.first_tenants.empty() &&
-           core_.machine().state().tree.node_count() == kBuiltInNodes;
+    due_ = role_.leads() && awaits_first_tenants(core_.options, core_.machine().state().tree);
     propose_if_due(out);
 }
 

@@ -21,7 +21,7 @@ std::string why_unsupported(const Pipeline& pipeline) {
     const auto& members = zab.members().joint();
     for (const auto& servers : {members.voters(), members.observers()})
         for (const auto server : servers)
-            if (!zab.peer_reports().has_keeper_operations(server))
+            if (!zab.peer_reports().supports(server, Support::kKeeper))
                 return zab::server_name(server) + " has not announced them. Start it, or remove it";
     return {};
 }

@@ -1,6 +1,8 @@
 #include "core/pipeline.hpp"
 
 #include "base/assert.hpp"
+#include "core/first_tenants.hpp"
+#include "core/tenant_txns.hpp"
 #include "wire/txns.hpp"
 #include "zab/history.hpp"
 #include "znode/prefetch.hpp"
@@ -12,10 +14,11 @@
 namespace zabd::core {
 namespace {
 
-zab::Options with_zookeeper_delay(zab::Options options, Millis time, const session::Table& sessions) {
+zab::Options with_callbacks(zab::Options options, Millis time, const session::Table& sessions) {
     options.zookeeper_delay = [&sessions, time] {
         return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
     };
+    if (options.enforces_tenants) options.adds_tenant = adds_tenant;
     return options;
 }
 
@@ -39,7 +42,7 @@ Pipeline::Pipeline(const Shared& shared, Recovered recovered, OnApplying on_appl
       log_times_(shared.log_times),
       machine_(options_, work_, shared.sessions,
                {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid}, recovered.fresh),
-      zab_(with_zookeeper_delay(options_.zab, rotation_time(options_), shared.sessions.table()),
+      zab_(with_callbacks(options_.zab, rotation_time(options_), shared.sessions.table()),
            {.applied = recovered.zxid,
             .log_begin = recovered.log_begin,
             .hard_state = recovered.hard_state,
@@ -67,7 +70,18 @@ void Pipeline::submit(const Requester& requester, const Proposer::Operation& ope
 }
 
 std::string Pipeline::why_no_tenants() const {
-    return zab_.hard_state().mixed() ? "a ZooKeeper server is a member, and cannot enforce tenants" : "";
+    // While there are tenants, only members that enforce them serve.
+    if (!machine_.state().tenants.empty() || !options_.zab.enforces_tenants) return {};
+    return zab_.why_no_tenants(!awaits_first_tenants(options_, machine_.state().tree));
+}
+
+void Pipeline::report_tenants(bool begins, Outputs& out) {
+    const auto& tenants = machine_.state().tenants;
+    const bool any = !tenants.empty();
+    if (!begins && any == tenants_reported_ && any == zab_.hard_state().has_tenants) return;
+    if (!options_.zab.enforces_tenants || (!any && tenants.removed_at() > zab_.zxid_durable())) return;
+    tenants_reported_ = any;
+    step_zab(zab::TenantsApplied{machine_.zxid_applied(), any}, out);
 }
 
 void Pipeline::on(const LogSpaceLeft& space, Outputs& out) {

@@ -158,6 +158,9 @@ public:
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return proposer_.may_reconfig(requester); }
     /// Why the first tenant cannot be added, with the remedy. Empty: every member would enforce it.
     [[nodiscard]] std::string why_no_tenants() const;
+    /// Lets zab know whether there are tenants, if that is news. Call it in each batch while clients are served, and with
+    /// `begins` when that begins.
+    void report_tenants(bool begins, Outputs& out);
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 
@@ -243,6 +246,7 @@ private:
     bool executing_ = false;
     bool abandoned_ = false;
     bool proposals_paused_ = false;
+    bool tenants_reported_ = false;     // as zab was last told
     bool log_reports_delayed_ = false;  // by the checkpoint, until the next LogDurable
     Unapplied unapplied_;               // while the state is inconsistent, the first one is half applied
     std::size_t prefetched_ = 0;        // so many of them have their nodes in the cache

@@ -16,6 +16,8 @@ namespace {
 /// too.
 constexpr std::string_view kVersion = "2";
 static_assert(kVersion == "2" || kVersion.find(" (zabd ") != std::string_view::npos);
+/// The files are the same, but an earlier release would serve the tenants' nodes to everybody.
+constexpr std::string_view kVersionWithTenants = "3 (zabd 0.7 or later, until all tenants are removed)";
 constexpr std::string_view kHoldsAll = "state+log";
 constexpr std::string_view kHoldsState = "state";
 constexpr std::string_view kHoldsLog = "log";
@@ -24,12 +26,14 @@ constexpr std::string_view kHoldsLog = "log";
 struct Format {
     std::string holds;
     std::uint64_t identity = 0;
+    bool has_tenants = false;
 };
 
 std::string written(const Format& format) {
     char identity[17];
     std::snprintf(identity, sizeof identity, "%016llx", static_cast<unsigned long long>(format.identity));
-    return "version " + std::string(kVersion) + "\nholds " + format.holds + "\nidentity " + identity + "\n";
+    return "version " + std::string(format.has_tenants ? kVersionWithTenants : kVersion) + "\nholds " + format.holds +
+           "\nidentity " + identity + "\n";
 }
 
 /// The rest of the line that begins with `key`.
@@ -40,21 +44,26 @@ std::string value_of(std::string_view text, std::string_view key) {
     return std::string(value.substr(0, value.find('\n')));
 }
 
-Result<std::optional<Format>> read_format(Volume& files, const Layout& side) {
-    const auto path = side.format();
-    const bool there = ZABD_TRY(files.exists(path));
-    if (!there) return std::nullopt;
+Result<Format> read_format(FileSystem& files, const std::filesystem::path& path) {
     const auto text = ZABD_TRY(read_file(files, path));
     const auto version = value_of(text, "version");
-    if (version != kVersion && version.find_first_of("0123456789") == 0) {
+    if (version != kVersion && version != kVersionWithTenants && version.find_first_of("0123456789") == 0) {
         return failure(ErrorKind::kUnsupported, path.string() + ": version '" + version + "', but this zabd reads " +
                                                     std::string(kVersion) + ": use the version of zabd that wrote it");
     }
     Format format{.holds = value_of(text, "holds"),
-                  .identity = leading_number<std::uint64_t>(value_of(text, "identity"), 16).value_or(0)};
+                  .identity = leading_number<std::uint64_t>(value_of(text, "identity"), 16).value_or(0),
+                  .has_tenants = version == kVersionWithTenants};
     if (written(format) != text ||
         (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
         return failure(ErrorKind::kCorrupt, path.string() + ": is corrupt");
+    return format;
+}
+
+Result<std::optional<Format>> read_format(Volume& files, const Layout& side) {
+    const bool there = ZABD_TRY(files.exists(side.format()));
+    if (!there) return std::nullopt;
+    auto format = ZABD_TRY(read_format(files, side.format()));
     return format;
 }
 
@@ -110,18 +119,31 @@ Result<std::uint64_t> format_if_unused(Volume& files, const Layout& layout, cons
     ZABD_TRY(files.make_directories(layout.log(0)));
     ZABD_TRY(files.make_directories(layout.checkpoint(0)));
     ZABD_TRY(HardStateFile::open(files, layout.hard_state(), initial.hard_state));
-    ZABD_TRY(write_formats(files, layout, initial.identity));
+    ZABD_TRY(write_formats(files, layout, initial.identity, false));
     return initial.identity;
 }
 
-Result<void> write_formats(Volume& files, const Layout& layout, std::uint64_t identity) {
+Result<void> write_formats(Volume& files, const Layout& layout, std::uint64_t identity, bool has_tenants) {
     const auto write = [&](const Layout& side, std::string_view holds) -> Result<void> {
         ZABD_TRY(sync_ancestors(files, side));
-        return replace_file(files, side.format(), written({std::string(holds), identity}));
+        return replace_file(files, side.format(),
+                            written({std::string(holds), identity, has_tenants && holds != kHoldsLog}));
     };
     if (!layout.is_split()) return write(layout, kHoldsAll);
     ZABD_TRY(write(layout.log_side(), kHoldsLog));
     return write(layout, kHoldsState);
+}
+
+Result<void> mark_format(FileSystem& files, const std::filesystem::path& path, bool has_tenants) {
+    ZABD_TRY(files.open(path));  // if it was removed, a FileWatch makes us wait for the repair. A read would fail
+    auto format = ZABD_TRY(read_format(files, path));
+    format.has_tenants = has_tenants;
+    return replace_file(files, path, written(format));
+}
+
+Result<bool> format_has_tenants(FileSystem& files, const std::filesystem::path& path) {
+    const auto format = ZABD_TRY(read_format(files, path));
+    return format.has_tenants;
 }
 
 Result<std::optional<std::uint64_t>> read_identity(Volume& files, const Layout& layout) {

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "storage/disk/crc32c.hpp"
+#include "storage/format_file.hpp"
 #include "wire/jute.hpp"
 
 #include <algorithm>
@@ -19,9 +20,9 @@ constexpr std::size_t kCrcAt = 8;
 constexpr std::size_t kSlotBytesUsed = 100;
 
 constexpr std::size_t kLineageBytes = 36;       // with its checksum
-constexpr std::size_t kKeeperSupportAt = 3472;  // after the most timelines, where releases up to 0.5.0 do not read
+constexpr std::size_t kMemberSupportAt = 3472;  // after the most timelines, where releases up to 0.5.0 do not read
 constexpr std::size_t kFenceAt = kHardStateSlotBytes - 10;
-constexpr std::size_t kMarksAt = kFenceAt - 6;  // after the most entries of Keeper support
+constexpr std::size_t kMarksAt = kFenceAt - 6;  // after the most entries of the members' support
 constexpr int kProvenanceShift = 14;
 static_assert(kFormerTimeoutMax.count() < 1 << kProvenanceShift);
 
@@ -79,28 +80,30 @@ bool decode_timelines(std::string_view slot, Timelines& timelines) {
     return static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed() && timelines.size() <= kTimelinesMax;
 }
 
-void append_keeper_support(const KeeperSupport& support, std::string& slot) {
-    ZABD_ASSERT(slot.size() <= kKeeperSupportAt);
-    slot.resize(kKeeperSupportAt);
+void append_member_support(const MemberSupport& support, std::string& slot) {
+    ZABD_ASSERT(slot.size() <= kMemberSupportAt);
+    slot.resize(kMemberSupportAt);
     wire::Encoder out(slot);
     out.put_int(static_cast<std::int32_t>(support.size()));
-    for (const auto& [server, supports] : support)
-        wire::encode_fields(out, static_cast<std::int32_t>(server), supports);
-    out.put_int(static_cast<std::int32_t>(crc32c(std::string_view(slot).substr(kKeeperSupportAt))));
+    for (const auto& [server, level] : support)
+        wire::encode_fields(out, static_cast<std::int32_t>(server), std::to_underlying(level));
+    out.put_int(static_cast<std::int32_t>(crc32c(std::string_view(slot).substr(kMemberSupportAt))));
 }
 
 /// Empty if it is missing or corrupt. The slot stays valid, because the members will report again.
-KeeperSupport decode_keeper_support(std::string_view slot) {
-    const auto bytes = slot.substr(std::min(slot.size(), kKeeperSupportAt));
+MemberSupport decode_member_support(std::string_view slot) {
+    const auto bytes = slot.substr(std::min(slot.size(), kMemberSupportAt));
     wire::Decoder in(bytes);
-    KeeperSupport support;
+    MemberSupport support;
     for (auto left = in.get_count(sizeof(ServerId) + 1).value_or(0); left != 0; --left) {
         const auto server = static_cast<ServerId>(in.get_int());
-        wire::decode(in, support[server]);
+        std::uint8_t level = 0;  // 0.6.0 reads it as a bool
+        wire::decode(in, level);
+        support[server] = std::min(static_cast<Support>(level), Support::kTenants);
     }
     const auto sum = crc32c(bytes.substr(0, bytes.size() - in.rest().size()));
     const bool intact = static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed();
-    return intact && support.size() <= kKeeperSupportMax ? support : KeeperSupport();
+    return intact && support.size() <= kMemberSupportMax ? support : MemberSupport();
 }
 
 /// Provenance and former timeout. All zeros for the defaults, which is what earlier releases write.
@@ -161,7 +164,7 @@ std::string encode_slot(const HardStateSlot& slot) {
         wire::encode(sealed, slot.state.timelines);
         sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
     }
-    if (!slot.state.keeper_support.empty()) append_keeper_support(slot.state.keeper_support, out);
+    if (!slot.state.member_support.empty()) append_member_support(slot.state.member_support, out);
     ZABD_ASSERT(out.size() <= kMarksAt);
     ZABD_ASSERT(slot.state.former_timeout <= kFormerTimeoutMax);
     out.resize(kMarksAt);
@@ -199,7 +202,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
     if (slot.copied && !decode_timelines(bytes, slot.state.timelines)) return std::nullopt;
     if (!decode_marks(bytes, slot.state)) return std::nullopt;
-    slot.state.keeper_support = decode_keeper_support(bytes);
+    slot.state.member_support = decode_member_support(bytes);
     slot.state.fenced = bytes.ends_with(fence_mark(bytes));
     return slot;
 }
@@ -230,6 +233,8 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     ZABD_TRY(hard_state->read());
     if (std::ranges::binary_search(names, Layout::members_beside(path).filename().string()))
         ZABD_TRY(hard_state->read_members());
+    if (const auto format = Layout::format_beside(path); std::ranges::binary_search(names, format.filename().string()))
+        hard_state->current_.has_tenants = ZABD_TRY(format_has_tenants(files, format));
     return hard_state;
 }
 
@@ -262,6 +267,11 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
     ZABD_ASSERT(state.generation >= current_.generation);
     ZABD_ASSERT(state.timelines.size() <= kTimelinesMax);  // a longer chain would read back as corrupt
+    // The mark comes before a generation with tenants, and goes after one without.
+    if (state.has_tenants && !current_.has_tenants) {
+        ZABD_TRY(save_has_tenants(true));
+        if (state == current_) return {};
+    }
     if (state.members != current_.members) {
         const auto content = members_heading(state.members) + state.members;
         ZABD_TRY(replace_file(files_, Layout::members_beside(path_), content));
@@ -273,9 +283,16 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     found_no_space_ = !saved && saved.error().code == ErrorKind::kNoSpace;
     if (!saved) return saved;
     write_last_ = slot.write;
-    current_ = state;
+    const bool had_tenants = std::exchange(current_, state).has_tenants;
+    current_.has_tenants = had_tenants;
     redundant_ = true;
     may_be_outdated_ = false;
+    return state.has_tenants == had_tenants ? Result<void>() : save_has_tenants(false);
+}
+
+Result<void> HardStateFile::save_has_tenants(bool has_tenants) {
+    ZABD_TRY(mark_format(files_, Layout::format_beside(path_), has_tenants));
+    current_.has_tenants = has_tenants;
     return {};
 }
 

@@ -13,6 +13,7 @@
 //           disk.
 //
 // The membership has no fixed size, so it has a file of its own, which save() replaces before the rest.
+// HardState::has_tenants is in the format (format_file.hpp), where earlier releases cannot overlook it.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -60,6 +61,7 @@ private:
         : files_(files), path_(std::move(path)), file_(std::move(file)) {}
     Result<void> read();
     Result<void> read_members();
+    Result<void> save_has_tenants(bool has_tenants);
     Result<void> overwrite(const HardStateSlot& slot);
     Result<void> replace(const HardStateSlot& slot);
 
@@ -87,7 +89,7 @@ struct HardStateSlot {
 [[nodiscard]] std::optional<HardStateSlot> decode_slot(std::string_view bytes);
 
 struct HardStateFound {
-    HardStateSlot newest;          // without the members
+    HardStateSlot newest;          // without the members and has_tenants
     bool redundant = false;        // both slots have its state
     bool may_be_outdated = false;  // 0.2.0 wrote it, and the other slot is blank: never used, or zeroed by corruption
 };
@@ -95,7 +97,7 @@ struct HardStateFound {
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
 /// HardState::members, from their file beside the hard state; empty if there is none. Changes nothing.
 Result<std::string> read_stored_members(Volume& files, const Layout& layout);
-/// Replaces the members and then the hard state, whatever their files hold.
+/// Replaces the members and then the hard state, whatever their files hold. The format stays as it is.
 Result<void> write_hard_state(Volume& files, const std::filesystem::path& path, const StoredHardState& state);
 
 }  // namespace zabd::storage

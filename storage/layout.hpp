@@ -76,6 +76,7 @@ public:
     [[nodiscard]] Path hard_state() const;
     [[nodiscard]] Path members() const { return members_beside(hard_state()); }
     [[nodiscard]] static Path members_beside(const Path& hard_state);
+    [[nodiscard]] static Path format_beside(const Path& hard_state) { return hard_state.parent_path() / "format"; }
     [[nodiscard]] Path log(Generation generation) const;
     [[nodiscard]] Path checkpoint(Generation generation) const;
     [[nodiscard]] Path stable_checkpoint(Generation generation) const;

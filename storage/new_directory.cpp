@@ -107,7 +107,8 @@ HardState ImportedEpochs::applied_to(const HardState& former) const {
                     .provisional = provisional,
                     .members = former.members,
                     .lineage = lineage,
-                    .former_timeout = former_timeout};
+                    .former_timeout = former_timeout,
+                    .has_tenants = has_tenants};
     state.has_history = true;
     if (ensemble) wire::mark_as_new(state.secret, *ensemble);
     return state;

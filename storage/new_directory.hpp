@@ -36,6 +36,7 @@ struct ImportedEpochs {
     std::optional<std::uint64_t> ensemble{};  // its id, if the state begins a new one
     Lineage lineage{};
     std::chrono::seconds former_timeout{0};
+    bool has_tenants = false;
 
     /// The hard state of a directory that had `former`, and now gets the state.
     [[nodiscard]] HardState applied_to(const HardState& former) const;

@@ -55,7 +55,7 @@ Result<std::filesystem::path> replace_generation(const Generations& generations,
     // The next attempt needs the space. But a write of the hard state may have reached the disk though it failed.
     if (!switched && state.generation != next) (void)generations.discard(next);
     ZABD_TRY(switched);
-    ZABD_TRY(write_formats(generations.files(), generations.layout(), generations.identity()));
+    ZABD_TRY(write_formats(generations.files(), generations.layout(), generations.identity(), state.has_tenants));
     for (const auto generation : former)
         if (generation != own) ZABD_TRY(generations.quarantine(generation));
     return generations.quarantine(own);  // last, because zabd recover reads the newest

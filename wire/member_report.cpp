@@ -11,7 +11,7 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 }  // namespace
 
 std::string report_trailer(const MemberReport& report) {
-    const auto bytes = encoded(report);
+    const auto bytes = encoded(report) + encoded(report.enforcing_tenants);
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -24,6 +24,7 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     MemberReport report;
     decode(in, report);
     report.too_old = in.failed();
+    report.enforcing_tenants = decoded<std::vector<ServerId>>(in.rest()).value_or(std::vector<ServerId>());
     frame = frame.substr(0, end - length);
     return report;
 }

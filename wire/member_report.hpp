@@ -61,6 +61,8 @@ struct MemberReport {
     std::vector<ServerId> with_keeper_operations{};
     bool plaintext = false;  // clients on other machines can connect without TLS
     ReportTiming timing{};
+    /// The same for the members that enforce tenants. It follows the fields, and 0.6.0 neither sends nor reads it.
+    std::vector<ServerId> enforcing_tenants{};
     bool too_old = false;  // it lacks fields, so the sender is zabd before 0.6.0
 
     static void fields(auto& self, auto&& visit) {

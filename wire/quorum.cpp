@@ -23,6 +23,7 @@ constexpr std::int32_t kFlagEarlyUpToDate = 32768;
 constexpr std::int32_t kFlagCopied = 1 << 24;
 constexpr std::int32_t kFlagCopiedPromise = 1 << 25;
 constexpr std::int32_t kFlagChecksLinesEarly = 1 << 26;
+constexpr std::int32_t kFlagEnforcesTenants = 1 << 27;
 /// Every learner from 0.6.0 on sets these, and a leader of 0.6.0 reads them.
 constexpr std::int32_t kFlagsOfLearners = 64 | 512 | kFlagTimelines | 8192 | 16384;
 constexpr std::int32_t kProtocolOldest = 1;
@@ -92,7 +93,8 @@ Bytes encoded_info(const LearnerInfo& info) {
                           (info.multi_address ? kFlagMultiAddress : 0) | (info.checks_lines ? kFlagChecksLines : 0) |
                           (info.early_up_to_date ? kFlagEarlyUpToDate : 0) | (info.copied ? kFlagCopied : 0) |
                           (info.copied_promise ? kFlagCopiedPromise : 0) |
-                          (info.checks_lines_early ? kFlagChecksLinesEarly : 0) | info.priority << kPriorityShift);
+                          (info.checks_lines_early ? kFlagChecksLinesEarly : 0) |
+                          (info.enforces_tenants ? kFlagEnforcesTenants : 0) | info.priority << kPriorityShift);
         encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         encode(out, info.recorded);
         encode(encoder, info.history);
@@ -108,6 +110,7 @@ Bytes encoded_info(const LeaderInfo& info) {
     if (info.secret || info.withholds_secret)
         put_extension(encoder, kFlagZabd | (info.mixed ? kFlagMixed : 0) | (info.forms_new ? kFlagFormsNew : 0) |
                                    (info.withholds_secret ? kFlagNoSecret : 0) |
+                                   (info.enforces_tenants ? kFlagEnforcesTenants : 0) |
                                    (info.timelines.empty() ? 0 : kFlagTimelines));
     if (!info.timelines.empty()) encode(encoder, info.timelines);
     if (info.secret) encoder.put_raw({reinterpret_cast<const char*>(info.secret->data()), info.secret->size()});
@@ -141,6 +144,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.copied = (flags & kFlagCopied) != 0;
     info.copied_promise = (flags & kFlagCopiedPromise) != 0;
     info.checks_lines_early = (flags & kFlagChecksLinesEarly) != 0;
+    info.enforces_tenants = (flags & kFlagEnforcesTenants) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     info.ensemble = static_cast<std::uint64_t>(in.get_long());
     info.recorded = decode_recorded_epochs(in.rest());
@@ -170,6 +174,7 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
     info.withholds_secret = (flags & kFlagNoSecret) != 0;
     if (info.withholds_secret || ((flags & kFlagZabd) != 0 && in.rest().size() >= kClusterSecretBytes)) {
         info.mixed = (flags & kFlagMixed) != 0;
+        info.enforces_tenants = (flags & kFlagEnforcesTenants) != 0;
         info.forms_new = (flags & kFlagFormsNew) != 0;
         if (!info.withholds_secret)
             std::ranges::copy(in.rest().substr(0, kClusterSecretBytes), info.secret.emplace().begin());

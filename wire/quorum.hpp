@@ -101,6 +101,7 @@ struct LearnerInfo {
     bool copied = false;               // with no_history: it has a file copy of a history
     bool copied_promise = false;       // its accepted epoch is that of a file copy
     bool checks_lines_early = false;   // it answers CHECKLINE before it is synchronised, too
+    bool enforces_tenants = false;
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -114,6 +115,7 @@ struct LeaderInfo {
     Lineage lineage{};                       // as the leader has stored it; sent only with the key
     Timelines timelines{};                   // up to that of the new epoch; only for a zabd learner
     std::chrono::seconds former_timeout{0};  // see HardState; sent only with the lineage
+    bool enforces_tenants = false;           // zabd only
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
 [[nodiscard]] Bytes encoded_info(const LeaderInfo& info);

@@ -23,7 +23,9 @@ class ConsistencyCheck {
 public:
     /// `replica` outlives this.
     explicit ConsistencyCheck(const Replica& replica)
-        : replica_(replica), reports_(replica.options().self, replica.hard_state().keeper_support) {}
+        : replica_(replica),
+          reports_(replica.options().self, replica.hard_state().member_support,
+                   replica.options().enforces_tenants ? Support::kTenants : Support::kKeeper) {}
 
     /// The log is recovered.
     void start();

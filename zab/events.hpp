@@ -164,7 +164,8 @@ struct SnapshotStreamed {
 struct SnapshotProgress {
     LinkId link{};
     enum class Kind : std::uint8_t { kMore, kComplete, kBroken } kind = Kind::kMore;
-    std::size_t bytes = 0;  // received since the last such input
+    std::size_t bytes = 0;     // received since the last such input
+    bool has_tenants = false;  // the complete snapshot
 };
 /// Learner: answers InstallSnapshot. The snapshot has durably replaced log, checkpoint and state.
 struct SnapshotInstalled {
@@ -217,12 +218,18 @@ struct LocalDigests {
 };
 inline constexpr Millis kReportInterval{500};
 
+/// While clients are served: whether the state after `applied` has tenants. If not, their removal is durable.
+struct TenantsApplied {
+    Zxid applied;
+    bool any = false;
+};
+
 using Input =
     std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RotateKey, LogDurable, LogTruncated,
                  LogReportsDelayed, CheckpointStep, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
                  HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkDrained, Packet, SnapshotOpened,
                  SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived,
-                 LocalDigests, HeartbeatReceived, ReportTouches, Revoke, ArchiveRead, Invite>;
+                 LocalDigests, HeartbeatReceived, ReportTouches, Revoke, ArchiveRead, Invite, TenantsApplied>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 

@@ -22,7 +22,7 @@ HardStateTracker::HardStateTracker(const Options& options, HardState found, cons
 void HardStateTracker::assert_invariants() const {
     ZABD_ASSERT(state_.current_epoch <= state_.accepted_epoch);
     ZABD_ASSERT(saves_until_members_ <= saves_pending_);
-    ZABD_ASSERT(!saving_timelines_ || saving());
+    ZABD_ASSERT(!holds_log_ || saving());
 }
 
 // --- saves -----------------------------------------------------------------------------------------------------------
@@ -32,7 +32,7 @@ void HardStateTracker::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.current_epoch >= state_.current_epoch);
     ZABD_ASSERT(state.has_history || !state_.has_history);
     ZABD_ASSERT(state.provenance == Provenance::kOwn || state_.provenance != Provenance::kOwn);
-    saving_timelines_ = saving_timelines_ || state.timelines != state_.timelines;
+    holds_log_ = holds_log_ || state.timelines != state_.timelines || (state.has_tenants && !state_.has_tenants);
     state_ = state;
     history_id_checked_ = false;
     ++saves_pending_;
@@ -44,7 +44,7 @@ void HardStateTracker::finish_save() {
     ZABD_ASSERT(saving());
     --saves_pending_;
     if (saving_members()) --saves_until_members_;
-    if (!saving()) saving_timelines_ = false;
+    if (!saving()) holds_log_ = false;
     assert_invariants();
 }
 
@@ -176,17 +176,22 @@ void HardStateTracker::set_mixed(bool mixed, const LogState& log, Outputs& out) 
                                 : "no ZooKeeper server is a member any more: new sessions get keyed passwords"});
 }
 
-void HardStateTracker::save_keeper_support(const KeeperSupport& known, Outputs& out) {
+void HardStateTracker::save_member_support(const MemberSupport& known, Outputs& out) {
     const auto& members = members_.joint();
-    KeeperSupport kept;
-    for (const auto& [server, supports] : known) {
+    MemberSupport kept;
+    for (const auto& [server, level] : known) {
         const bool is_member = members.votes(server) || members.observers().contains(server);
-        if (is_member && server != self_ && kept.size() < kKeeperSupportMax) kept.emplace(server, supports);
+        if (is_member && server != self_ && kept.size() < kMemberSupportMax) kept.emplace(server, level);
     }
-    if (kept == state_.keeper_support) return;
+    if (kept == state_.member_support) return;
     auto state = state_;
-    state.keeper_support = std::move(kept);
+    state.member_support = std::move(kept);
     save(state, out);
+}
+
+void HardStateTracker::set_has_tenants(bool has_tenants, Outputs& out) {
+    auto state = state_;
+    if (std::exchange(state.has_tenants, has_tenants) != has_tenants) save(state, out);
 }
 
 bool HardStateTracker::assign_due_history_id(Zxid last, Outputs& out) {

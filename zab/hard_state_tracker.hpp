@@ -61,8 +61,9 @@ public:
 
     [[nodiscard]] bool saving() const { return saves_pending_ != 0; }
     [[nodiscard]] bool saving_members() const { return saves_until_members_ != 0; }
-    /// Other timelines may still be on disk. It holds until no save is pending.
-    [[nodiscard]] bool saving_timelines() const { return saving_timelines_; }
+    /// The log must wait: other timelines may still be on disk, or the disk may not show yet that there are tenants. It
+    /// holds until no save is pending.
+    [[nodiscard]] bool holds_log() const { return holds_log_; }
     /// The oldest pending save is on disk.
     void finish_save();
 
@@ -105,7 +106,9 @@ public:
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
     void set_mixed(bool mixed, const LogState& log, Outputs& out);
     /// Saves the entries of the other members, if they have changed.
-    void save_keeper_support(const KeeperSupport& known, Outputs& out);
+    void save_member_support(const MemberSupport& known, Outputs& out);
+    /// Saves HardState::has_tenants, if it changes.
+    [[gnu::cold]] void set_has_tenants(bool has_tenants, Outputs& out);
     /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. Returns
     /// whether it did.
     bool assign_history_id(const LogState& log, Outputs& out) {
@@ -126,7 +129,7 @@ private:
     HardState state_;
     int saves_pending_ = 0;
     int saves_until_members_ = 0;  // so many saves must finish before the members are on disk
-    bool saving_timelines_ = false;
+    bool holds_log_ = false;
     std::optional<std::uint64_t> revision_saved_;  // of the members
     bool history_id_checked_ = false;              // no id can become due before the hard state changes
     Timelines leaders_timelines_;

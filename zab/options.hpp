@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace zabd::zab {
@@ -52,6 +53,9 @@ struct Options {
     std::size_t link_credit_bytes = 1 << 20;  // of records that a learner is sent before its link must have drained
     /// Called when the first ZooKeeper server joins an ensemble that serves: how long to let it wait.
     std::function<Millis()> zookeeper_delay{};
+    /// Whether a transaction creates a tenant's record (tenant_guard.hpp).
+    bool (*adds_tenant)(std::string_view txn) = nullptr;
+    bool enforces_tenants = true;  // false in tests, for a member that other members take for 0.6.0
     bool reconfig_enabled = false;
     bool standalone_enabled = true;      // false: a single voter is an ensemble, and elects itself
     bool multi_address = false;          // this server accepts lines with several addresses

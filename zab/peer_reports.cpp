@@ -4,9 +4,17 @@
 #include <utility>
 
 namespace zabd::zab {
+namespace {
 
-PeerReports::PeerReports(ServerId self, KeeperSupport stored) : self_(self), keeper_support_(std::move(stored)) {
-    keeper_support_[self] = true;
+Support support_in(const wire::MemberReport& report, ServerId server) {
+    if (std::ranges::count(report.enforcing_tenants, server) != 0) return Support::kTenants;
+    return std::ranges::count(report.with_keeper_operations, server) != 0 ? Support::kKeeper : Support::kNothing;
+}
+
+}  // namespace
+
+PeerReports::PeerReports(ServerId self, MemberSupport stored, Support own) : self_(self), support_(std::move(stored)) {
+    support_[self] = own;
 }
 
 void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
@@ -20,14 +28,13 @@ void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     peer.age_rounds = 0;
     if (const auto& memory = report.memory; memory.smallest != 0)
         relayed_budgets_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
-    keeper_support_[from] = true;
-    for (const auto server : report.with_keeper_operations) keeper_support_.try_emplace(server, true);
+    support_[from] = std::max(support_in(report, from), Support::kKeeper);
+    for (const auto server : report.with_keeper_operations) support_.try_emplace(server, support_in(report, server));
 }
 
 void PeerReports::on_leaders_report(const wire::MemberReport& report) {
-    for (auto& [server, supports] : keeper_support_)
-        if (server != self_ && !peers_.contains(server))
-            supports = std::ranges::count(report.with_keeper_operations, server) != 0;
+    for (auto& [server, level] : support_)
+        if (server != self_ && !peers_.contains(server)) level = support_in(report, server);
 }
 
 void PeerReports::next_round(Own own) {
@@ -70,8 +77,11 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
     wire::MemberReport report{
         .sender = own_.position, .corrupt = own_.corrupt, .memory = own_.memory, .from = self_, .to = receiver};
-    for (const auto& [server, supports] : keeper_support_)
-        if (supports) report.with_keeper_operations.push_back(server);
+    for (const auto& [server, level] : support_) {
+        if (level >= Support::kKeeper) report.with_keeper_operations.push_back(server);
+        if (level >= Support::kTenants && supports(self_, Support::kTenants))
+            report.enforcing_tenants.push_back(server);
+    }
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];
@@ -99,9 +109,9 @@ bool PeerReports::all_have_reported(const std::set<ServerId>& servers) const {
     return std::ranges::all_of(servers, [this](ServerId server) { return server == self_ || peers_.contains(server); });
 }
 
-bool PeerReports::has_keeper_operations(ServerId server) const {
-    const auto known = keeper_support_.find(server);
-    return known != keeper_support_.end() && known->second;
+bool PeerReports::supports(ServerId server, Support level) const {
+    const auto known = support_.find(server);
+    return known != support_.end() && known->second >= level;
 }
 
 std::size_t PeerReports::count(bool agreeing) const {

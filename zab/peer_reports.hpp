@@ -3,8 +3,9 @@
 //
 // - A report tells its receiver the receiver's last position that the sender knows, which exposes a rollback.
 // - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
-// - A server that reports is zabd, and so has Keeper's operations. If this process has had no report from it, the
-//   leader's word counts, then the hard state, and last the word of any other member, which may have been down for long.
+// - A server that reports is zabd, so it has Keeper's operations, and it says whether it enforces tenants. If this
+//   process has had no report from it, the leader's word counts, then the hard state, and last the word of any other
+//   member, which may have been down for long.
 //
 // Effects   none. Time passes in rounds.
 #pragma once
@@ -35,7 +36,7 @@ public:
         wire::MemoryShares memory{};
     };
 
-    explicit PeerReports(ServerId self, KeeperSupport stored = {});
+    explicit PeerReports(ServerId self, MemberSupport stored = {}, Support own = Support::kTenants);
 
     void on_report(ServerId from, const wire::MemberReport& report);
     /// After on_report(), if the report is from the leader under which this member serves.
@@ -54,9 +55,9 @@ public:
     [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
     /// Whether each of `servers` has reported, however long ago. ZooKeeper never does.
     [[nodiscard]] bool all_have_reported(const std::set<ServerId>& servers) const;
-    /// Whether the server is known to have the operations of wire/keeper.hpp.
-    [[nodiscard]] bool has_keeper_operations(ServerId server) const;
-    [[nodiscard]] const KeeperSupport& keeper_support() const { return keeper_support_; }
+    /// Whether the server is known to have that level.
+    [[nodiscard]] bool supports(ServerId server, Support level) const;
+    [[nodiscard]] const MemberSupport& member_support() const { return support_; }
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 
@@ -77,7 +78,7 @@ private:
     Own own_;
     std::map<ServerId, Peer> peers_;
     std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory budgets
-    KeeperSupport keeper_support_;
+    MemberSupport support_;
     int rounds_to_repair_ = kRepairDelayRounds;
 };
 

@@ -13,6 +13,7 @@
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
 #include "zab/succession.hpp"
+#include "zab/tenant_guard.hpp"
 #include "zab/unreachable_winners.hpp"
 
 #include <algorithm>
@@ -108,9 +109,10 @@ struct QuorumPeer::Impl {
     void on(const ReportReceived& received, Outputs& out) {
         failure_detector.note_activity(received.from);
         consistency_check.on(received, out);
+        tenant_guard.on(received);
         if (serving && learner && learner->leader() == received.from)
             consistency_check.on_leaders_report(received.report);
-        if (serving) save_keeper_support(out);
+        if (serving) save_member_support(out);
         round_trips.on_report(now, received.from, received.report.timing);
         if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
@@ -127,6 +129,8 @@ struct QuorumPeer::Impl {
         failure_detector.probe_silent_voters(serving && !partitioned(), out);
     }
 
+    [[gnu::cold]] void on(const TenantsApplied& tenants, Outputs& out);
+
     // --- roles ---
     [[nodiscard]] bool partitioned() const {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
@@ -136,9 +140,9 @@ struct QuorumPeer::Impl {
         return round_trips.is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
                members.joint().may_lead(received.from) && (leader || learner->leader() != received.from);
     }
-    void save_keeper_support(Outputs& out) {
+    void save_member_support(Outputs& out) {
         if (!replica.disk().full())
-            hard_state.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
+            hard_state.save_member_support(consistency_check.peer_reports().member_support(), out);
     }
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
@@ -165,6 +169,7 @@ struct QuorumPeer::Impl {
     Voter voter{replica, evidence, round_trips};
     FailureDetector failure_detector{replica, voter, unreachable};
     ConsistencyCheck consistency_check{replica};
+    TenantGuard tenant_guard{replica};
     Succession succession{replica, hard_state, evidence};
     EarlyLearners early_learners{replica.options().init_timeout()};
     UnservedReport unserved;
@@ -338,13 +343,60 @@ void QuorumPeer::Impl::on(const RotateKey& rotate, Outputs& out) {
     if (leader && serving) leader->on(rotate, out);
 }
 
+// --- tenants ---------------------------------------------------------------------------------------------------------
+
+void QuorumPeer::Impl::on(const TenantsApplied& tenants, Outputs& out) {
+    if (!serving || (!tenants.any && tenants.applied < replica.last_tenant_added())) return;
+    hard_state.set_has_tenants(tenants.any, out);
+    if (tenants.any && learner && !learner->promise().leader_enforces_tenants())
+        end_role("the leader " + server_name(learner->leader()) + " " + std::string(kRefusedForTenants), out);
+}
+
+std::string QuorumPeer::why_no_tenants(bool strict) const {
+    const auto& self = *impl_;
+    if (self.standalone) return {};
+    const auto cannot = [](ServerId server) { return server_name(server) + " " + std::string(kCannotEnforceTenants); };
+    std::set<ServerId> linked;  // their handshake is newer than any report
+    if (self.learner && self.serving) {
+        if (leader_ignores_tenants()) return cannot(self.learner->leader());
+        linked.insert(self.learner->leader());
+    } else if (self.leader) {
+        for (const auto& [link, learner] : self.leader->learners()) {
+            if (learner.phase() < LearnerHandler::Phase::kInfo) continue;
+            if (!learner.info().enforces_tenants) return cannot(learner.server());
+            linked.insert(learner.server());
+        }
+    }
+    const auto& members = self.members.joint();
+    for (const auto* servers : {&members.voters(), &members.observers()}) {
+        for (const auto server : *servers) {
+            if (linked.contains(server)) continue;
+            if (self.tenant_guard.cannot_enforce(server)) return cannot(server);
+            if (strict && !peer_reports().supports(server, Support::kTenants))
+                return server_name(server) +
+                       " has not announced that it enforces tenants. Start it with zabd 0.7 or later, or remove it";
+        }
+    }
+    // A ZooKeeper server sends no report, so the last one under its id may be of a zabd server that it has replaced.
+    if (hard_state().mixed())
+        return "a ZooKeeper server has been a member, and cannot enforce tenants. Start all members with zabd 0.7 or "
+               "later";
+    return {};
+}
+
+bool QuorumPeer::leader_ignores_tenants() const {
+    return impl_->learner && !impl_->learner->promise().leader_enforces_tenants();
+}
+
+bool QuorumPeer::refuses_for_tenants(ServerId server) const { return impl_->tenant_guard.refuses(server); }
+
 // --- election --------------------------------------------------------------------------------------------------------
 
 void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
     succession.on(message, out);
     if ((voter.looking() || voter.has_role()) && succession.answer_due(message))
         out.emplace_back(SendNotification{{message.from}, voter.election().notification(), message.unauthenticated});
-    if (message.unauthenticated) return;
+    if (message.unauthenticated || !tenant_guard.admits(message, out)) return;
     failure_detector.note_activity(message.from);
     if (consistency_check.distrusts() || succession.stands_aside() || compare_members(message, out)) return;
     voter.on(now, message, out);
@@ -437,6 +489,7 @@ std::string QuorumPeer::Impl::why_not_serving() const {
                "add, or to the members' server lines. If it was removed, stop it.";
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     if (leader) why += voter.election().why_not_followed();
+    why += tenant_guard.why_blocked();
     for (const auto& list : members.lists().all())
         if (!list.membership.has_quorums_of(members.committed().membership))
             why += " The server lines here differ from the stored ones, so a leader also needs a quorum of " +
@@ -544,7 +597,7 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
     if (epoch_served != 0 && epoch_served < changed.epoch) changed.confirmed_before = confirmed_at;
     epoch_served = changed.epoch;
     hard_state.confirm_history(out);
-    save_keeper_support(out);
+    save_member_support(out);
     voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));
 }

@@ -93,6 +93,13 @@ public:
     [[nodiscard]] std::string why_cannot_reconfigure(const Membership& next) const;
     /// Leader: a learner that does not support reconfiguration.
     [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
+    /// Why there can be no tenants, with the remedy. Empty: every member and learner enforces them. `strict`: also a
+    /// member of which nothing is known is a reason.
+    [[nodiscard]] std::string why_no_tenants(bool strict) const;
+    /// We are a learner, and our leader has not said that it enforces tenants.
+    [[nodiscard]] bool leader_ignores_tenants() const;
+    /// See TenantGuard.
+    [[nodiscard]] bool refuses_for_tenants(ServerId server) const;
     [[nodiscard]] Zxid zxid_proposed() const;  // last one in our log, durable or not
     [[nodiscard]] Zxid zxid_durable() const;
     [[nodiscard]] Zxid zxid_committed() const;

@@ -46,6 +46,7 @@ void Replica::recover(const Logged& logged) {
         fatal("cannot read the members in transaction " + hex(logged.zxid) + ": " + valid.error().where);
     history_.append({logged.zxid, logged.txn});
     durable_ = logged.zxid;
+    last_tenant_added_ = logged.zxid;  // its bytes may be missing
     ++in_flight_;
 }
 
@@ -54,7 +55,11 @@ Result<void> Replica::append(LogRecord record, Outputs& out) {
     hard_state_.save_members(out);
     begin_log_work();
     hard_state_.save_timelines_for(record.zxid, out);
-    if (hard_state_.saving_timelines()) {
+    if (options_.adds_tenant != nullptr && options_.adds_tenant(record.txn.view())) {
+        last_tenant_added_ = record.zxid;
+        hard_state_.set_has_tenants(true, out);
+    }
+    if (hard_state_.holds_log()) {
         held_appends_.push_back({record.zxid, record.txn});
     } else {
         out.emplace_back(AppendToLog{record.zxid, record.txn});
@@ -71,6 +76,7 @@ void Replica::truncate(Zxid up_to, Outputs& out) {
     ZABD_ASSERT(held_appends_.empty());
     begin_log_work();
     history_.truncate(up_to);
+    last_tenant_added_ = std::min(last_tenant_added_, up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
     durable_ = std::min(durable_, up_to);
     in_flight_ = 0;
@@ -87,6 +93,7 @@ void Replica::install(Zxid zxid, Outputs& out) {
     hard_state_.save_timelines_for(zxid, out);  // the shell installs only after the saves before
     begin_log_work();
     history_.reset(zxid);
+    last_tenant_added_ = {};
     in_flight_ = 0;
     reading_ = 0;
     committed_ = delivered_ = zxid;
@@ -147,7 +154,7 @@ void Replica::on(const LogDurable& durable) {
 }
 
 void Replica::on(const HardStateSaved&, Outputs& out) {
-    ZABD_ASSERT(hard_state_.saving_timelines() || held_appends_.empty());
+    ZABD_ASSERT(hard_state_.holds_log() || held_appends_.empty());
     hard_state_.finish_save();
     disk_.finish_save(uptime_);
     if (!held_appends_.empty()) disk_.note_log_progress(uptime_);  // the log has not got them yet

@@ -10,7 +10,7 @@
 // - After a new membership is committed, nothing is delivered or acknowledged until it is on disk. Otherwise the
 //   checkpoint could pass the reconfig transaction, or a restart could bring back the old membership.
 // - A record is appended to the log only once the timeline that wrote it is on disk. Otherwise a crash could leave it
-//   attributed to another timeline.
+//   attributed to another timeline. Likewise, a record that adds a tenant waits for HardState::has_tenants.
 #pragma once
 
 #include "base/time.hpp"
@@ -84,6 +84,8 @@ public:
     /// Fails, and appends nothing, if the record is a reconfig with invalid members.
     Result<void> append(LogRecord record, Outputs& out);
     void truncate(Zxid up_to, Outputs& out);
+    /// No later record of our history adds a tenant.
+    [[nodiscard]] Zxid last_tenant_added() const { return last_tenant_added_; }
     /// Replaces the whole history by the snapshot that was received.
     void install(Zxid zxid, Outputs& out);
 
@@ -125,12 +127,13 @@ private:
     HardStateTracker& hard_state_;
     ConfigurationTracker& members_;
     History history_;
-    std::vector<AppendToLog> held_appends_;  // until the timelines are saved
+    std::vector<AppendToLog> held_appends_;  // see HardStateTracker::holds_log()
     Instant now_{};
     Instant uptime_{};
     Zxid durable_;
     Zxid committed_;
     Zxid delivered_;
+    Zxid last_tenant_added_;
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
     DiskState disk_;
     bool deliveries_held_ = false;

@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/write_replies.hpp"
+#include "core/tenant_txns.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/frame_writer.hpp"
 #include "wire/jute.hpp"
@@ -131,6 +132,10 @@ ErrorCode RequestOrder::refusal_of(const Client& client, const Request& request,
         return ErrorCode::kSystemError;
     }
     if (!role_.leads() && !router_.leader_can_parse(op, request.body)) return ErrorCode::kMarshallingError;
+    if (!role_.leads() && core_.zab().leader_ignores_tenants() && requests_tenant(op, request.body)) {
+        core_.log(Event::Kind::kPeerLacksFeature, "refused a tenant's record: " + core_.pipeline.why_no_tenants(), out);
+        return ErrorCode::kBadArguments;
+    }
     if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
         out.items.emplace_back(client.hit(Limit::kTransactionBytes));
         return ErrorCode::kMarshallingError;

@@ -87,7 +87,9 @@ bool Peers::receive_snapshot_bytes(LinkId id, Link& link, Outputs& out) {
         link.snapshot_follows = false;
         link.packets.return_unread(std::string_view(bytes).substr(used));
     }
-    step_zab_(zab::SnapshotProgress{id, complete ? Kind::kComplete : Kind::kMore, used}, out);
+    step_zab_(
+        zab::SnapshotProgress{id, complete ? Kind::kComplete : Kind::kMore, used, complete && receiver_->has_tenants()},
+        out);
     return complete;
 }
 

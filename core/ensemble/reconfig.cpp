@@ -4,6 +4,7 @@
 #include "core/ensemble/listeners.hpp"
 #include "wire/requests.hpp"
 #include "zab/configuration.hpp"
+#include "zab/tenant_guard.hpp"
 
 #include <algorithm>
 #include <expected>
@@ -114,6 +115,11 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreView& 
     if (!next)
         return refuse(next.error().code == ErrorKind::kMalformed ? kMarshallingError : kBadArguments,
                       next.error().where);
+    for (const auto& [server, line] : next->lines.servers) {
+        const bool gains_vote = next->membership.votes(server) && !members.membership.votes(server);
+        if ((gains_vote || !members.lines.servers.contains(server)) && zab.refuses_for_tenants(server))
+            return refuse(kBadArguments, zab::server_name(server) + " " + std::string(zab::kRefusedForTenants));
+    }
     if (auto why = why_unreadable(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (auto why = why_ports_collide(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)

@@ -31,6 +31,11 @@ bool SnapshotReceiver::fits() const {
     return fits;
 }
 
+bool SnapshotReceiver::has_tenants() const {
+    const auto* records = state_.tree().find(znode::kTenantsPath);
+    return records != nullptr && records->child_count() != 0;
+}
+
 void SnapshotReceiver::put(Outputs& out) {
     memory_bytes_put_ = memory_bytes();
     images_.zxid = zxid_;

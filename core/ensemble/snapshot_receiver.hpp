@@ -41,6 +41,8 @@ public:
     /// At least one PutInstall has been emitted.
     [[nodiscard]] bool begun() const { return begun_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return state_.memory_bytes(); }
+    /// Among the nodes received so far.
+    [[nodiscard]] bool has_tenants() const;
 
     /// The state received. Requires complete(); the object is empty afterwards.
     [[nodiscard]] Replacement take();

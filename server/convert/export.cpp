@@ -43,6 +43,7 @@ public:
     }
 
     Result<ExportReport> run(const core::ImportedState& state, const HardState& hard_state) {
+        if (!state.state().tenants.empty()) return has_tenants();
         state_ = &state;
         report_ = {.zxid = state.zxid(),
                    .accepted_epoch = hard_state.accepted_epoch,
@@ -91,6 +92,7 @@ private:
             ++report_.transactions;
         };
         const auto on_state = [&](const storage::RecoveredState& found, storage::Checkpoint&) -> Result<void> {
+            if (found.hard_state.has_tenants) return has_tenants();
             // A standalone server has accepted_epoch 0, and serves before it has saved has_history.
             if (!found.hard_state.has_history && found.hard_state.accepted_epoch != 0) return no_complete_data();
             report_.zxid = report_.snapshot = found.checkpoint.zxid;
@@ -134,6 +136,13 @@ private:
                        options_.from.string() +
                            ": has no complete data to export. The server never had data, or had "
                            "not yet received all of them from its leader. In an ensemble, export from another member");
+    }
+
+    [[nodiscard]] std::unexpected<Error> has_tenants() const {
+        return failure(ErrorKind::kBadConfig,
+                       options_.from.string() +
+                           ": has tenants, which ZooKeeper cannot enforce, so it would open their nodes. Start the "
+                           "server, protect these nodes with ACLs, and remove all tenants with zabctl tenant remove");
     }
 
     [[nodiscard]] auto create_snapshot() const {

@@ -256,7 +256,8 @@ private:
         const storage::ImportedEpochs epochs{.accepted_epoch = report_.accepted_epoch,
                                              .current_epoch = report_.current_epoch,
                                              // A member's log may end with transactions that no quorum has.
-                                             .provisional = found_.current_epoch.has_value()};
+                                             .provisional = found_.current_epoch.has_value(),
+                                             .has_tenants = !state_->state().tenants.empty()};
         // First, because an import that is complete cannot be repeated.
         const auto number = options_.to / storage::kServerNumber;
         if (std::error_code error; found_.server_number && !fs::exists(number, error)) {

@@ -49,7 +49,8 @@ public:
                                                     point.zxid >= state.fuzzy_until &&
                                                     !context.core().inspect().zab().withholds_data() &&
                                                     context.core().inspect().residence() == core::Residence::kInMemory,
-                                       .log_end = status.zxid_proposed};
+                                       .log_end = status.zxid_proposed,
+                                       .has_tenants = state.has_tenants};
         });
     }
 

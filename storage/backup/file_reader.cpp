@@ -38,15 +38,17 @@ Result<FileReader> FileReader::open(std::unique_ptr<storage::Input> input, const
 Result<void> FileReader::read_header() {
     ZABD_TRY(read_bytes(kMagic.size() + sizeof kFormatVersion));
     if (!bytes_.starts_with(kMagic)) return corruption("no header of a backup of zabd");
-    if (const auto version = load_big_endian<std::uint32_t>(bytes_.data() + kMagic.size()); version != kFormatVersion) {
+    const auto version = load_big_endian<std::uint32_t>(bytes_.data() + kMagic.size());
+    if (version != kFormatVersion && version != kFormatVersionWithTenants) {
         return failure(ErrorKind::kUnsupported,
                        fmt::format("{}: has format {}, but this version reads {}: use the version that wrote it",
-                                   path_.string(), version, kFormatVersion));
+                                   path_.string(), version, kFormatVersionWithTenants));
     }
     const auto type = ZABD_TRY(read_frame());
     auto header = type == Frame::kHeader ? Header::parse(content()) : std::nullopt;
     if (!header) return corruption("an invalid header");
     header_ = std::move(*header);
+    header_.has_tenants = version == kFormatVersionWithTenants;
     return {};
 }
 

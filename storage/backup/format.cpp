@@ -24,7 +24,8 @@ std::optional<Header> Header::parse(std::string_view bytes) {
 }
 
 std::string FrameEncoder::begin(const Header& header) {
-    return std::string(kMagic) + wire::encoded(std::int32_t{kFormatVersion}) +
+    return std::string(kMagic) +
+           wire::encoded(static_cast<std::int32_t>(header.has_tenants ? kFormatVersionWithTenants : kFormatVersion)) +
            frame(Frame::kHeader, wire::encoded(header) + (header.stale ? wire::encoded(true) : ""));
 }
 

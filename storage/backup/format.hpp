@@ -21,6 +21,8 @@ namespace zabd::backup {
 
 inline constexpr std::string_view kMagic = "zabdback";
 inline constexpr std::uint32_t kFormatVersion = 1;
+/// The same layout. Releases before 0.7.0 refuse it, because they would restore the tenants' nodes open to everybody.
+inline constexpr std::uint32_t kFormatVersionWithTenants = 2;
 inline constexpr std::size_t kFrameHeadBytes = 8;  // length and checksum
 
 /// A state that a server had.
@@ -48,6 +50,7 @@ struct Header {
     /// Its member had no quorum. So it has the whole log, whose end may never commit, and `to` has no valid digest.
     /// This follows the fields, and only if it is true.
     bool stale = false;
+    bool has_tenants = false;  // as HardState::has_tenants. The format's version shows it
 
     static void fields(auto& self, auto&& visit) {
         visit(self.kind, self.server, self.from, self.to, self.members, self.lineage, self.of_archive, self.timelines);

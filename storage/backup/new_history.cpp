@@ -81,7 +81,8 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
                       .current_epoch = first.epoch(),
                       .ensemble = ensemble,
                       .lineage = {options.id.value_or(id_for(ensemble, options)), options.parent, former, first},
-                      .former_timeout = longest_timeout(state.sessions())};
+                      .former_timeout = longest_timeout(state.sessions()),
+                      .has_tenants = !state.state().tenants.empty()};
     history.epoch_ = options.id && options.epoch >= raised ? wanted : history.marks_.accepted_epoch;
     history.sessions_ended_ = state.sessions().size();
     history.ephemerals_deleted_ = state.begin_timeline(first);

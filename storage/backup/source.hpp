@@ -24,12 +24,13 @@ struct SourceState {
     bool serving = true;    // false: the ensemble may be ahead of this server
     bool confirmed = true;  // else the state is a snapshot of ZooKeeper with transactions that may never commit
     Zxid log_end{};         // after a crash, most of the log is not applied until there is a leader
+    bool has_tenants = false;
 
     /// The log has all transactions after `after`, up to `end`.
     [[nodiscard]] bool has_log(Zxid after, Zxid end) const { return log_begin <= after && end <= point.zxid; }
     /// The header of a file that ends at this state.
     [[nodiscard]] Header header(Kind kind, const Point& from) const {
-        return {kind, server, from, point, members, lineage, false, timelines};
+        return {kind, server, from, point, members, lineage, false, timelines, false, has_tenants};
     }
 };
 

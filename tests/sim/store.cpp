@@ -88,6 +88,7 @@ void Store::create(const core::ImportedState& state, const storage::ImportedEpoc
     storage::Draft draft(format_if_unused().value(), 1);
     state.for_each_images([&](StateImages images) { draft.put(std::move(images)); });
     const auto committed = draft.commit(state.zxid(), {}, [&](storage::Generation generation) {
+        if (marks.has_tenants) storage::mark_format(files_, options_.layout.format(), true).value();
         return storage::write_hard_state(files_, options_.layout.hard_state(),
                                          {marks.applied_to({.secret = options_.secret}), generation});
     });

@@ -6,6 +6,7 @@
 #include "zab/ensemble_id.hpp"
 #include "zab/membership.hpp"
 #include "zab/options.hpp"
+#include "zab/tenant_guard.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -87,6 +88,7 @@ std::string Discovery::why_blocked() const {
 std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, Outputs& out) {
     const auto accepted = learner.accepted();
     ZABD_ASSERT(accepted < kEpochMax);
+    if (learner.is_barred_by_tenants()) return against_learner(std::string(kRefusedForTenants));
     learner.admit();
     // With reconfiguration enabled, an invited learner is about to become a member.
     const bool member =
@@ -118,6 +120,7 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
 std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const {
     ZABD_ASSERT(learner.phase() == LearnerHandler::Phase::kUnlisted);
     const auto& info = learner.info();
+    if (learner.is_barred_by_tenants()) return against_learner(std::string(kRefusedForTenants));
     if (foreign({.ensemble = info.ensemble, .history_id = info.history}, replica_.identity())) {
         if (!epoch_.established() && epoch_.history_initial() == Zxid{})
             return against_leader(learner.name() + " has a history, and we have none");

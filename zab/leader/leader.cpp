@@ -5,6 +5,7 @@
 #include "wire/ensemble_key.hpp"
 #include "zab/membership.hpp"
 #include "zab/options.hpp"
+#include "zab/tenant_guard.hpp"
 
 #include <cstdint>
 #include <utility>
@@ -341,7 +342,8 @@ void Leader::check_learners(Instant now, Outputs& out) {
     std::vector<std::pair<const LearnerHandler*, std::string>> lost;
     for (auto& [link, learner] : learners_) {
         learner.measure_lag();
-        if (auto why = learner.why_lost(now); !why.empty()) lost.emplace_back(&learner, std::move(why));
+        auto why = learner.is_barred_by_tenants() ? std::string(kRefusedForTenants) : learner.why_lost(now);
+        if (!why.empty()) lost.emplace_back(&learner, std::move(why));
     }
     for (const auto& [learner, why] : lost) drop(now, *learner, why, out);
 }

@@ -83,6 +83,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     ours.former_timeout = state.former_timeout;
     if (info_.zabd) ours.timelines = epoch_.timelines();
     ours.mixed = state.mixed();
+    ours.enforces_tenants = replica_.options().enforces_tenants;
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
     ours.recorded = info_.zabd ? epoch_.recorded() : wire::RecordedEpochs{};
     phase_ = Phase::kPromised;

@@ -109,6 +109,9 @@ public:
     [[nodiscard]] std::string name() const;
     /// See LinkOpened.
     [[nodiscard]] bool exposed() const { return exposed_; }
+    [[nodiscard]] bool is_barred_by_tenants() const {
+        return phase_ != Phase::kNew && !info_.enforces_tenants && replica_.hard_state().has_tenants;
+    }
     [[nodiscard]] bool votes() const { return votes_; }
     /// It counts for establishing the epoch, if only as a voter of a former list.
     [[nodiscard]] bool establishes() const {

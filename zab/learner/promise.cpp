@@ -6,6 +6,7 @@
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/options.hpp"
+#include "zab/tenant_guard.hpp"
 
 #include <algorithm>
 #include <string>
@@ -40,7 +41,8 @@ void Promise::send_info(bool observes, bool distant, Outputs& out) {
         .early_up_to_date = early_up_to_date_,
         .copied = replica_.holds_copy(),
         .copied_promise = replica_.hard_state().provenance == Provenance::kCopy,
-        .checks_lines_early = replica_.options().reconfigurable()};
+        .checks_lines_early = replica_.options().reconfigurable(),
+        .enforces_tenants = replica_.options().enforces_tenants};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
@@ -55,6 +57,9 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     if (phase_ != Phase::kInfoSent || !info || packet.zxid.counter() != 0) return link_.reject("LEADERINFO");
     epoch_ = packet.zxid.epoch();
     zabd_ = info->secret || info->withholds_secret;
+    enforces_tenants_ = info->enforces_tenants;
+    if (!enforces_tenants_ && replica_.hard_state().has_tenants)
+        return link_.fail_by_leader(std::string(kRefusedForTenants));
     const auto known = std::max(replica_.hard_state().accepted_epoch, replica_.history().last().epoch());
     if (epoch_ < known)
         return link_.fail_by_leader("leads in the old epoch " + std::to_string(epoch_) + ": we know of " +

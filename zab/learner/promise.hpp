@@ -64,6 +64,7 @@ public:
     /// The leader's epoch, from LEADERINFO on.
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] bool zabd_leader() const { return zabd_; }
+    [[nodiscard]] bool leader_enforces_tenants() const { return enforces_tenants_; }
     [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
     /// We have asked for UPTODATE ahead of our ACK of NEWLEADER.
     [[nodiscard]] bool early_up_to_date() const { return early_up_to_date_; }
@@ -79,7 +80,8 @@ private:
     bool no_history_;
     bool forms_new_;
     bool newer_leader_;
-    bool zabd_;  // the leader is zabd
+    bool zabd_;                      // the leader is zabd
+    bool enforces_tenants_ = false;  // the leader does
     bool early_up_to_date_ = false;
     Phase phase_ = Phase::kDialling;
     Epoch epoch_ = 0;

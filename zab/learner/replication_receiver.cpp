@@ -8,6 +8,7 @@
 #include "zab/configuration.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
+#include "zab/tenant_guard.hpp"
 
 #include <algorithm>
 #include <string>
@@ -86,6 +87,7 @@ void ReplicationReceiver::on(const SnapshotProgress& progress, Outputs& out) {
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
     // committed or not, and is consistent only with the records that follow up to NEWLEADER.
     if (snapshot_->fuzzy) hard_state_.expect_fuzzy_snapshot(out);
+    if (progress.has_tenants && replica_.options().enforces_tenants) hard_state_.set_has_tenants(true, out);
     replica_.install(snapshot_->zxid, out);
 }
 
@@ -110,6 +112,9 @@ void ReplicationReceiver::handle_proposal(const wire::QuorumPacket& packet, Outp
                                     std::to_string(promise_.epoch()));
     if (const auto appended = replica_.append({packet.zxid, packet.data}, out); !appended)
         return link_.fail_by_leader("proposed members that we cannot use: " + appended.error().where);
+    // Before NEWLEADER, a later record may remove the tenant again. TenantsApplied will show that.
+    if (!promise_.leader_enforces_tenants() && phase_ > Phase::kSyncing && replica_.last_tenant_added() == packet.zxid)
+        return link_.fail_by_leader(std::string(kRefusedForTenants));
     if (promise_.zabd_leader() && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
 }
 

@@ -1,5 +1,6 @@
 #include "storage/hard_state.hpp"
 
+#include "storage/format_file.hpp"
 #include "storage/hard_state_writer.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
@@ -65,8 +66,8 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
 
 TEST_CASE("provenance and former timeout are stored where earlier releases do not read", "[storage][hard_state]") {
     HardStateSlot slot{.write = 9, .state = state_of(5)};
-    for (int id = 1; id <= static_cast<int>(kKeeperSupportMax); ++id)
-        slot.state.keeper_support[static_cast<ServerId>(id)] = true;
+    for (int id = 1; id <= static_cast<int>(kMemberSupportMax); ++id)
+        slot.state.member_support[static_cast<ServerId>(id)] = Support::kKeeper;
     const auto before = encode_slot(slot);
     slot.state.provenance = GENERATE(Provenance::kCopy, Provenance::kCopyPromised);
     slot.state.former_timeout = GENERATE(0s, kFormerTimeoutMax);
@@ -91,14 +92,32 @@ TEST_CASE("the members' operations are stored after the timelines, and are forgo
     slot.state.timelines.resize(kTimelinesMax);
     const auto without = slot.state;
     const auto before = encode_slot(slot).substr(0, 144 + 26 * kTimelinesMax);
-    for (std::uint32_t n = 0; n < kKeeperSupportMax; ++n) slot.state.keeper_support[ServerId{1000 + n}] = n % 2 == 0;
+    for (std::uint32_t n = 0; n < kMemberSupportMax; ++n)
+        slot.state.member_support[ServerId{1000 + n}] = static_cast<Support>(n % 3);
     const auto bytes = encode_slot(slot);
     CHECK(bytes.starts_with(before));
     CHECK(decode_slot(bytes).value().state == slot.state);
-    for (std::size_t at = 0; at < 8 + 5 * kKeeperSupportMax; ++at) {
+    for (std::size_t at = 0; at < 8 + 5 * kMemberSupportMax; ++at) {
         auto changed = bytes;
         changed[before.size() + at] ^= 1;
         CHECK(decode_slot(changed).value().state == without);
+    }
+}
+
+TEST_CASE("the format shows that there are tenants, and is as before once they are gone", "[storage][hard_state]") {
+    const auto format = Layout::format_beside(kPath);
+    const std::string plain = "version 2\nholds state+log\nidentity 0000000000000007\n";
+    MemoryFileSystem files;
+    std::mt19937 random(1);
+    (void)open_file(files);
+    REQUIRE(replace_file(files, format, plain));
+    for (Epoch round = 0; round < 4; ++round) {
+        auto state = state_of(round / 2 * round);  // first alone, then with other changes
+        state.has_tenants = round % 2 == 0;
+        REQUIRE(open_file(files)->save(state));
+        files.crash(random);
+        CHECK(open_file(files)->current() == state);
+        CHECK((read_file(files, format).value() == plain) == !state.has_tenants);
     }
 }
 

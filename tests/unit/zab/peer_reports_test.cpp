@@ -54,23 +54,43 @@ TEST_CASE("members relay who has Keeper's operations", "[zab]") {
 TEST_CASE("what is stored of a member's operations gives way only to that member and to the leader", "[zab]") {
     const ServerId one{1}, two{2}, three{3};
     const bool stored = GENERATE(false, true);
-    PeerReports reports(one, {{three, stored}});
+    PeerReports reports(one, {{three, stored ? Support::kKeeper : Support::kNothing}});
     const wire::MemberReport contrary{.with_keeper_operations = stored ? std::vector{two} : std::vector{two, three}};
     reports.on_report(two, contrary);
-    CHECK(reports.has_keeper_operations(three) == stored);
+    CHECK(reports.supports(three, Support::kKeeper) == stored);
     reports.on_leaders_report(contrary);
-    CHECK(reports.keeper_support() == KeeperSupport{{one, true}, {two, true}, {three, !stored}});
+    CHECK(reports.member_support() == MemberSupport{{one, Support::kTenants},
+                                                    {two, Support::kKeeper},
+                                                    {three, stored ? Support::kNothing : Support::kKeeper}});
     reports.on_report(three, {.with_keeper_operations = {three}});
     reports.on_leaders_report(contrary);
-    CHECK(reports.has_keeper_operations(three));
+    CHECK(reports.supports(three, Support::kKeeper));
+}
+
+TEST_CASE("a report of 0.6.0 is valid, and takes back that its sender enforces tenants", "[zab]") {
+    const ServerId one{1}, two{2};
+    PeerReports reports(one);
+    const auto report = PeerReports(two).report_for(one);
+    const auto fields = wire::encoded(report);
+    const auto former = fields + wire::encoded(static_cast<std::int32_t>(fields.size())) + "zabd-rep";
+    for (const auto& trailer : {wire::report_trailer(report), former}) {
+        CHECK(trailer.starts_with(fields));
+        std::string_view frame = trailer;
+        const auto received = wire::cut_report(frame).value();
+        CHECK_FALSE(received.too_old);
+        reports.on_report(two, received);
+        CHECK(reports.supports(two, Support::kKeeper));
+        CHECK(reports.supports(two, Support::kTenants) == (trailer != former));
+    }
 }
 
 TEST_CASE("only the operations of the other members are saved, and only once", "[zab]") {
-    const KeeperSupport known{{ServerId{1}, true}, {ServerId{2}, false}, {ServerId{4}, true}};
+    const MemberSupport known{
+        {ServerId{1}, Support::kKeeper}, {ServerId{2}, Support::kNothing}, {ServerId{4}, Support::kKeeper}};
     Bench bench;
-    bench.hard_state.save_keeper_support(known, bench.out);
-    bench.hard_state.save_keeper_support(known, bench.out);
-    CHECK(bench.replica.hard_state().keeper_support == KeeperSupport{{ServerId{2}, false}});
+    bench.hard_state.save_member_support(known, bench.out);
+    bench.hard_state.save_member_support(known, bench.out);
+    CHECK(bench.replica.hard_state().member_support == MemberSupport{{ServerId{2}, Support::kNothing}});
     CHECK(bench.count<SaveHardState>() == 1);
 }
 
