@@ -132,6 +132,7 @@ private:
     /// False: the caller may not create a node below this parent. `acl` is the one that it has named, if any.
     [[nodiscard]] bool choose_acl(const Creation& creation, const PendingNode& parent, AclList& acl);
     [[nodiscard]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
+    [[nodiscard]] bool opens_subtree(std::string_view path, const PendingNode& record);
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool over_tenant_quota(QuotaDelta delta) const;
     /// The operation has succeeded.
@@ -277,6 +278,7 @@ ErrorCode OperationPreparer::prepare_delete(const wire::VersionedRequest& reques
     if (!node) return ErrorCode::kNoNode;
     if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (node->child_count > 0) return ErrorCode::kNotEmpty;
+    if (standing_.place == Standing::Place::kRecords && opens_subtree(request.path, *node)) return ErrorCode::kNotEmpty;
     put(wire::DeleteTxn{request.path}, body);
     count_usage(request.path, {.count = -1, .bytes = -node->data_bytes});
     overlay_.remove(request.path, std::move(*node));
@@ -383,6 +385,14 @@ bool OperationPreparer::is_valid_record(std::string_view path, std::string_view 
     prepared_.tenant_fault = tenant_changes_.check(path, data, persistent);
     if (!prepared_.tenant_fault.empty()) prepared_.path = path;
     return prepared_.tenant_fault.empty();
+}
+
+/// Whether deleting the record would leave nodes open by mistake. A multi that means to sets the record first.
+bool OperationPreparer::opens_subtree(std::string_view path, const PendingNode& record) {
+    if (!standing_.tenant || record.mzxid == context_.zxid || !overlay_.find(standing_.tenant->subtree)) return false;
+    prepared_.tenant_fault = "deleting it would open its subtree. Use zabctl tenant remove";
+    prepared_.path = path;
+    return true;
 }
 
 /// Without tenants, this is ZooKeeper's check: it ignores the proposals in flight, also refuses a write that frees too

@@ -1,5 +1,7 @@
 // The leader's checks of what one transaction writes below kTenantsPath.
 //
+// Rules     Deleting a record opens its subtree. So while that exists, the deletion fails with NotEmpty, unless the same
+//           multi has set the record, which no tool does by a slip (prepare.cpp).
 // Use       No other transaction that changes tenants may be in flight (Prepared::changes_tenants).
 #pragma once
 
