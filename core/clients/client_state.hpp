@@ -10,6 +10,7 @@
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
 #include "core/clients/wide_xids.hpp"
+#include "core/inspect/used_paths.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
@@ -216,6 +217,7 @@ struct Client {
     Zxid attached_at;
     std::vector<wire::Id> identities;
     mutable znode::TenantGate gate;
+    mutable UsedPaths used;    // only Loads changes it
     mutable Bytes audit_user;  // a cache of Audited::user. Set it to null when the identities change
     bool dropped = false;      // a request was ignored, because the session's end had been proposed
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.

@@ -117,6 +117,7 @@ public:
     /// See Inspector::write_bytes().
     [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] const Loads& loads() const { return loads_; }
+    [[nodiscard]] const TenantQueries& tenant_queries() const { return tenant_queries_; }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return availability_.read_only(); }
     [[nodiscard]] bool backlogged() const { return availability_.backlogged(); }
     void check_invariants() const;
@@ -144,6 +145,7 @@ private:
     Replies replies_;
     Audit audit_;
     Loads loads_;
+    TenantQueries tenant_queries_;
     Limiter limiter_;
     ClientWatches watches_;
     LockQueues lock_queues_;

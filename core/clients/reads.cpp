@@ -233,6 +233,8 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
                                 ? lock_queues_.answer(context, request.body, writer.encoder())
                                 : std::nullopt;
         outcome = placed ? ReadOutcome{*placed} : read(op, request.body, context, writer.encoder());
+        if (outcome.error == ErrorCode::kNoNode && op == OpCode::kGetData)
+            outcome = tenant_queries_.answer(context, request.body, writer.encoder());
     }
     if (context.refused_path)
         out.items.emplace_back(refusal_event(core_.machine(), core_.options,

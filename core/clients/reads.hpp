@@ -12,6 +12,7 @@
 #include "core/context.hpp"
 #include "core/feeds/subtree_requests.hpp"
 #include "core/inspect/loads.hpp"
+#include "core/inspect/tenant_queries.hpp"
 #include "core/request.hpp"
 #include "core/work.hpp"
 #include "wire/error_codes.hpp"
@@ -47,13 +48,15 @@ class Reader {
 public:
     /// The references outlive this.
     Reader(const CoreContext& core, ClientWatches& watches, LockQueues& lock_queues, SubtreeRequests& subtrees,
-           const znode::EventReplayBuffer& replay_buffer, Loads& loads, Replies& replies)
+           const znode::EventReplayBuffer& replay_buffer, Loads& loads, const TenantQueries& tenant_queries,
+           Replies& replies)
         : core_(core),
           watches_(watches),
           lock_queues_(lock_queues),
           subtrees_(subtrees),
           replay_buffer_(replay_buffer),
           loads_(loads),
+          tenant_queries_(tenant_queries),
           replies_(replies) {}
 
     /// The state is consistent, and the client has been sent all its events. If other clients have made the answer
@@ -69,6 +72,7 @@ private:
     SubtreeRequests& subtrees_;
     const znode::EventReplayBuffer& replay_buffer_;
     Loads& loads_;
+    const TenantQueries& tenant_queries_;
     Replies& replies_;
 };
 

@@ -42,6 +42,10 @@ bool Inspector::forbids(std::string_view path, std::int32_t permissions, znode::
 
 const znode::Tenants& Inspector::tenants() const { return core_.pipeline_.machine().state().tenants; }
 
+wire::TenantAnswer Inspector::answer(const wire::TenantQuestion& question, znode::Identities identities) const {
+    return core_.clients_.tenant_queries().answer(question, identities);
+}
+
 znode::AccessDecision Inspector::decide_access(std::string_view path, wire::Permission wanted,
                                                znode::Identities identities) const {
     const auto& state = core_.pipeline_.machine().state();
@@ -62,7 +66,8 @@ std::string Inspector::shown_path(std::string_view path, znode::Identities ident
 
 std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
     const bool may_list = admits_anonymous && is_consistent() && residence() == Residence::kInMemory;
-    return may_list ? shown_path(path, {}) : std::string(kHiddenRest);
+    return may_list && tenants().standing_at(path, znode::Identities()).allows() ? shown_path(path, {})
+                                                                                 : std::string(kHiddenRest);
 }
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
@@ -162,6 +167,12 @@ std::optional<ConnectionStatus> Inspector::connection(ConnectionId id) const {
     const auto& clients = core_.clients_.connections().all();
     const auto found = clients.find(id);
     return found == clients.end() ? std::nullopt : std::optional(status_of(found->second));
+}
+
+znode::Identities Inspector::identities_of(ConnectionId id) const {
+    const auto& clients = core_.clients_.connections().all();
+    const auto found = clients.find(id);
+    return found == clients.end() ? znode::Identities() : found->second.identities;
 }
 
 std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std::size_t max) const {

@@ -38,6 +38,11 @@
 #include <utility>
 #include <vector>
 
+namespace zabd::wire {
+struct TenantAnswer;
+struct TenantQuestion;
+}  // namespace zabd::wire
+
 namespace zabd::zab {
 class QuorumPeer;
 }
@@ -133,6 +138,8 @@ public:
     [[nodiscard]] Residence residence() const;
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities identities) const;
     [[nodiscard]] const znode::Tenants& tenants() const;
+    /// See tenant_queries.hpp.
+    [[nodiscard]] wire::TenantAnswer answer(const wire::TenantQuestion& question, znode::Identities identities) const;
     [[nodiscard]] znode::AccessDecision decide_access(std::string_view path, wire::Permission wanted,
                                                       znode::Identities identities) const;
     /// Whether a tenant gives the identities none of these permissions, or the node exists and its ACL gives none.
@@ -172,6 +179,8 @@ public:
     };
     [[nodiscard]] ClientBrief brief_of(ConnectionId connection) const;
     [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
+    /// Secret: they may have the hashes of passwords. Empty if it has gone.
+    [[nodiscard]] znode::Identities identities_of(ConnectionId id) const;
     /// At most `max` connections in order of their ids, beginning with `from`.
     [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;
     /// The page ends when it has `max` paths, or these have `bytes_max`.

@@ -2,6 +2,7 @@
 
 #include "core/clients/read_context.hpp"
 #include "core/request.hpp"
+#include "wire/tenant_query.hpp"
 
 #include <algorithm>
 #include <string>
@@ -26,9 +27,13 @@ bool fits_label(std::string_view name) {
     return !name.empty() && name.size() <= NamespaceCounter::kNameBytesMax && std::ranges::all_of(name, plain);
 }
 
-std::size_t result_bytes_at(wire::OpCode op, std::string_view path, const znode::State& state) {
+/// Counters are public, so they must not show whether a tenant has a node that it has refused to the client.
+std::size_t result_bytes_at(wire::OpCode op, std::string_view path, const Client& client, const znode::State& state) {
     const auto* node = state.tree.find(path);
-    return node ? result_bytes(op, *node, state) : 0;
+    znode::Permissions caller(client.identities);
+    return node && (state.tenants.empty() || client.gate.at(state.tenants, path, caller).allows())
+               ? result_bytes(op, *node, state)
+               : 0;
 }
 
 }  // namespace
@@ -37,12 +42,14 @@ void Loads::time_passed() {
     if (core_.now.monotonic >= second_ends_) {
         second_ends_ = core_.now.monotonic + std::chrono::seconds(1);
         exact_left_ = kExactPerSecond;
+        ++credit_clock_;
         namespaces_.allow_sweep();
     }
     const WallTime begin{std::to_underlying(core_.now.wall) / kLoadPeriodMs * kLoadPeriodMs};
     if (begin == begin_) return;
     before_ = {std::exchange(begin_, begin), clients_.entries(), std::exchange(total_, {})};
     clients_ = {};
+    tenants_before_ = std::exchange(tenants_, {});
 }
 
 void Loads::count(const Client& client, const Request& request, Answered answered, std::uint64_t times) {
@@ -53,10 +60,13 @@ void Loads::count(const Client& client, const Request& request, Answered answere
     exact_left_ -= std::min(exact_left_, std::max<std::size_t>(operations.size(), 1));
     for (const auto& [op, path, written] : operations) {
         const bool sampled = samples_paths && written < kLargeBytes;
-        if (sampled && !sample_next()) continue;
+        if ((sampled && !sample_next()) || path.starts_with(wire::kTenantQueryPrefix)) continue;
+        client.used.note(path, write && op != wire::OpCode::kCheck, core_.now.monotonic);
+        count_for_tenant(client, path, bytes / operations.size(), sampled ? kSampleInterval : times);
         // A listing is its whole reply, which saves a look-up.
         const bool lists = is_listing(request.header.op);
-        const auto read = write || lists ? answered.reply_bytes : result_bytes_at(op, path, core_.machine().state());
+        const auto read =
+            write || lists ? answered.reply_bytes : result_bytes_at(op, path, client, core_.machine().state());
         count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
                    sampled ? kSampleInterval : times);
     }
@@ -84,6 +94,32 @@ void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std
                               [&] { return PathLoad{std::string(path)}; });
     (write ? load.writes : load.reads) += times;
     load.bytes += bytes * times;
+}
+
+void Loads::count_for_tenant(const Client& client, std::string_view path, std::size_t bytes, std::uint64_t times) {
+    const auto& tenants = core_.machine().state().tenants;
+    if (tenants.empty()) return;
+    znode::Permissions permissions(client.identities);
+    const auto standing = client.gate.at(tenants, path, permissions);
+    if (standing.place != znode::Standing::Place::kSubtree || !standing.allows()) return;
+    tenants_[standing.tenant->name] +=
+        {.requests = static_cast<std::int64_t>(times), .bytes = static_cast<std::int64_t>(bytes * times)};
+}
+
+void Loads::note_unsampled(const Client& client, const Request& request) {
+    client.used.spend_credit(credit_clock_);
+    for (const auto& [op, path, written] : operations_of(request.header.op, request.body))
+        client.used.note(path, is_write(request.header.op) && op != wire::OpCode::kCheck, core_.now.monotonic);
+}
+
+Usage Loads::rate_of(const std::string& tenant) const {
+    Usage sum;
+    for (const auto* period : {&tenants_before_, &tenants_})
+        if (const auto found = period->find(tenant); found != period->end()) sum += found->second;
+    const auto elapsed_ms = std::to_underlying(core_.now.wall) - std::to_underlying(begin_);
+    const auto span_ms = kLoadPeriodMs + std::clamp<std::int64_t>(elapsed_ms, 0, kLoadPeriodMs);
+    const auto per_second = [&](std::int64_t amount) { return (amount * 1000 + span_ms - 1) / span_ms; };
+    return {.requests = per_second(sum.requests), .bytes = per_second(sum.bytes)};
 }
 
 PathLoads Loads::paths() const {

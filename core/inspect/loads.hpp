@@ -3,6 +3,7 @@
 // Rules     The first kExactPerSecond operations of each second are counted exactly, and so is every large request,
 //           except for the paths of a large multi's small operations. Of the rest, one in kSampleInterval is counted,
 //           and stands for so many. The intervals vary by a fixed sequence, so that a regular client cannot hide.
+//           Client::used also gets a client's first requests, and then one a second, so that a quiet one is not missed.
 // Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
 //           period. The lightest are evicted (heavy_hitters.hpp).
 #pragma once
@@ -17,6 +18,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
 
 namespace zabd::core {
@@ -67,6 +70,8 @@ public:
             count(client, request, answered, 1);
         } else if (sample_next()) {
             count(client, request, answered, kSampleInterval);
+        } else if (client.used.has_credit(credit_clock_)) {
+            note_unsampled(client, request);
         }
     }
     void time_passed();
@@ -76,6 +81,8 @@ public:
     [[nodiscard]] const NamespaceCounter& namespaces() const { return namespaces_; }
     /// The period before this one, and this one so far.
     [[nodiscard]] std::array<PeriodLoads, 2> periods() const;
+    /// The requests and bytes per second of the callers that the tenant admits, in those two periods.
+    [[nodiscard]] Usage rate_of(const std::string& tenant) const;
 
 private:
     [[nodiscard]] bool sample_next() {
@@ -87,6 +94,8 @@ private:
     /// `times`: how many requests it stands for.
     void count(const Client& client, const Request& request, Answered answered, std::uint64_t times);
     void count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times);
+    void count_for_tenant(const Client& client, std::string_view path, std::size_t bytes, std::uint64_t times);
+    void note_unsampled(const Client& client, const Request& request);
 
     CoreView core_;
     HeavyHitters<PathLoad, kPathsMax> paths_;
@@ -95,9 +104,11 @@ private:
     Usage total_;
     WallTime begin_{};
     PeriodLoads before_;
+    std::map<std::string, Usage> tenants_, tenants_before_;
     Instant second_ends_{};
     std::size_t exact_left_ = kExactPerSecond;
     std::uint32_t until_next_ = kSampleInterval;
+    std::uint32_t credit_clock_ = UsedPaths::kCreditMax;
     std::uint32_t random_ = 1;
 };
 

@@ -6,6 +6,7 @@
 //           and tell of nothing that the disk could lose; a recovered server has the state that there was; and when
 //           everybody falls silent, every session ends.
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "core/core.hpp"
 #include "server/data/restore.hpp"
 #include "tests/fuzz/input.hpp"
@@ -16,6 +17,7 @@
 #include "wire/keeper.hpp"
 #include "wire/place_request.hpp"
 #include "wire/requests.hpp"
+#include "wire/tenant_query.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
@@ -142,6 +144,14 @@ wire::AclList take_acl(fuzz::Input& input) {
 
 std::string_view take_path(fuzz::Input& input) { return kPaths[input.below(std::size(kPaths))]; }
 
+std::string take_question(fuzz::Input& input) {
+    const auto kind = wire::TenantQuestion::Kind(input.below(8));
+    const std::string path(take_path(input));
+    auto bytes = wire::encoded(wire::TenantQuestion{kind, "a", path, wire::kRead});
+    bytes[input.below(bytes.size())] ^= static_cast<char>(input.below(256));
+    return std::string(wire::kTenantQueryPrefix) + hex_of_bytes(bytes);
+}
+
 std::string take_body(OpCode op, fuzz::Input& input);
 
 std::string take_operations(fuzz::Input& input) {
@@ -189,6 +199,9 @@ std::string take_body(OpCode op, fuzz::Input& input) {
             return read + wire::encoded(request).append(wire::kSubtreeMark);
         }
         case OpCode::kGetData:
+            if (path == "/zookeeper/config" && number > 1)
+                return wire::encoded(wire::ReadRequest{take_question(input)});
+            [[fallthrough]];
         case OpCode::kGetChildren: return wire::encoded(wire::ReadRequest{path, number % 2 == 0});
         case OpCode::kGetChildren2: {
             const auto listing = wire::encoded(wire::ReadRequest{path, number % 2 == 0});
