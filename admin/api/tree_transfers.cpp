@@ -82,14 +82,6 @@ ops::subtree::Tree tree_for(client::Client& writer, Services& services) {
     return {writer, transaction_bounds(services), free_bytes};
 }
 
-recipes::subtree::Supervision within_memory_of(const Call& call) {
-    constexpr std::size_t kWindowBytes = 128 << 10;
-    constexpr std::size_t kBatchCopies = 4;  // as read, as reordered, as a transaction, and as a request
-    return {.reserve = [memory = call.request.memory](
-                           std::size_t bytes) { memory->reserve_now(kPageWorkBytes + kBatchCopies * bytes); },
-            .window_bytes = kWindowBytes};
-}
-
 http::Response written_reply(const std::string& path, const ops::subtree::Written& written,
                              const std::optional<std::string>& of_input = {}) {
     nlohmann::json reply{
@@ -193,6 +185,14 @@ asio::awaitable<http::Response> transfer(Services& services, Call call, Transfer
 }
 
 }  // namespace
+
+recipes::subtree::Supervision within_memory_of(const Call& call) {
+    constexpr std::size_t kWindowBytes = 128 << 10;
+    constexpr std::size_t kBatchCopies = 4;  // as read, as reordered, as a transaction, and as a request
+    return {.reserve = [memory = call.request.memory](
+                           std::size_t bytes) { memory->reserve_now(kPageWorkBytes + kBatchCopies * bytes); },
+            .window_bytes = kWindowBytes};
+}
 
 http::Response failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
     const auto response = failure_reply(error, path);

@@ -78,8 +78,11 @@ CommandEntry multi_command();
 CommandEntry register_command();
 // Belongs to the family of bench.
 CommandEntry top_command();
-// Belongs to the family of quotas.
+// Belong to the family of quotas.
 CommandEntry limits_command();
+CommandEntry tenant_command();
+// Belongs to the family of ACLs.
+CommandEntry can_command();
 // Belong to the family of the ensemble.
 CommandEntry step_down_command();
 CommandEntry members_command();

@@ -2,9 +2,12 @@
 
 #include "base/plain_text.hpp"
 #include "base/system/text_file.hpp"
+#include "base/text.hpp"
 #include "programs/zabctl/command_failure.hpp"
 #include "programs/zabctl/job/processes.hpp"
 
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -36,6 +39,14 @@ bool input_is_piped() {
     if (::poll(&input, 1, 0) != 1) return !passed_on;
     int bytes = 0;
     return ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+boost::asio::awaitable<void> require_yes(boost::asio::any_io_executor executor) {
+    boost::asio::posix::stream_descriptor terminal(executor, ::dup(STDIN_FILENO));
+    co_await terminal.async_wait(boost::asio::posix::descriptor_base::wait_read, boost::asio::use_awaitable);
+    terminal.native_non_blocking(false);
+    if (std::string answer; !std::getline(std::cin, answer) || trimmed(answer) != "yes")
+        throw Failure(kFailed, "nothing was changed");
 }
 
 }  // namespace zabd::zabctl

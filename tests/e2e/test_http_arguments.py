@@ -61,12 +61,16 @@ ROWS = {
     "releaseLeadership": RELEASE,
     "setLimit": Row("/batch", body={"rule": "requests=10 for address 10.1.0.0/16"}),
     "removeLimit": Row("/kept"),
+    "addTenant": Row("/team", body={"manage": ["token:reader"]}),
+    "changeTenant": Row("/kept", body={"limits": {"requests": 10}}),
+    "removeTenant": Row("/kept", ("nodes=delete",), optional=("nodes",)),
     "restoreSnapshot": Row(body="/commands/snapshot"),
     "changeMembers": Row(body={"add": "server.2=127.0.0.1:1:2;3", "remove": 1}, optional=("add", "remove"), status=409),
 }
 # These take no path of a node, no data, no ACL and no file, or only as the filter of a list.
 TAKE_NONE = """
     openSession renewOwnSession closeOwnSession listSessions readSession closeSession listConnections listWatches
+    listTenants readTenant explainAccess
     listLocks listLimits followEvents searchAudit findApi findApiBelow findVersion findVersionBelow readEnsemble
     stepDown renewSessionKey readStorage takeBackup archiveNow takeSnapshot shedConnections readConfig readTop readLoad
     readHistory listSlowRequests readLogLevel setLogLevel readStages readCaller readDescription isLive isReady
@@ -84,6 +88,7 @@ def server(tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
     with admin_server(tmp_path, {**LONG_SESSIONS, "admin.rateLimiterIntervalInMS": 0}) as running:
         assert running.http("PUT", "/api/v1/raw/app/config?parents=true", body=b"old").status == 201
         assert running.http("PUT", "/api/v1/limits/kept", body=ROWS["setLimit"].body).status == 200
+        assert running.http("PUT", "/api/v1/tenants/kept", body=ROWS["addTenant"].body).status == 200
         yield running
 
 

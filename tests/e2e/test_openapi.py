@@ -181,6 +181,15 @@ CASES = {
                  ("/api/v1/limits/batch", {"rule": "requests=10"}, 400)],
     "listLimits": [("/api/v1/limits", 200), ("/api/v1/limits?all=1", 400)],
     "removeLimit": [("/api/v1/limits/batch", 200), ("/api/v1/limits/batch", 404)],
+    "addTenant": [("/api/v1/tenants/team", {"read": ["token:reader"], "limits": {"quota_bytes": "1MiB"}}, 200),
+                  ("/api/v1/tenants/team", {"write": ["token:reader"]}, 409), ("/api/v1/tenants/other", 400),
+                  ("/api/v1/tenants/a", {"write": ["token:reader"]}, 409)],
+    "changeTenant": [("/api/v1/tenants/team", {"limits": {"requests": 9}}, 200),
+                     ("/api/v1/tenants/none", {"limits": {"requests": "none"}}, 404)],
+    "listTenants": [("/api/v1/tenants", 200), ("/api/v1/tenants?limit=0", 400)],
+    "readTenant": [("/api/v1/tenants/team", 200), ("/api/v1/tenants/none", 404)],
+    "explainAccess": [("/api/v1/can?operation=write&path=/team&as=token:reader", 200), ("/api/v1/can", 400)],
+    "removeTenant": [("/api/v1/tenants/team", 200), ("/api/v1/tenants/team", 404)],
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
@@ -221,7 +230,8 @@ def test_every_operation_has_its_cases(document):
 # What must not be empty, lest nothing of it be held against its schema.
 FILLED = {"listSessions": ["sessions"], "listConnections": ["connections"], "listWatches": ["paths", "sessions"],
           "listLocks": ["locks"], "readEnsemble": ["servers"], "readConfig": ["settings"], "searchAudit": ["records"],
-          "readStages": ["stages"], "isReady": ["checks"], "listLimits": ["rules", "hits"]}
+          "readStages": ["stages"], "isReady": ["checks"], "listLimits": ["rules", "hits"],
+          "listTenants": ["tenants"], "readTenant": ["members"]}
 
 
 def body_of(answer):

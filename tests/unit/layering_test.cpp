@@ -102,6 +102,7 @@ const std::map<std::string, Folder> kFolders{
     {"ops/past",
      {.pure = false, .may_include = {"base", "wire", "znode", "storage/backup", "client", "recipes", "ops/subtree"}}},
     {"ops/subtree", {.pure = false, .may_include = {"base", "wire", "znode", "client", "recipes"}}},
+    {"ops/tenants", {.pure = false, .may_include = {"base", "wire", "znode", "client", "recipes"}}},
     {"client/testing", {.pure = false, .may_include = {"client"}}},
     {"net/http", {.pure = false, .may_include = {"base", "net", "net/tls"}}},
     {"admin",
@@ -142,6 +143,7 @@ const std::map<std::string, Folder> kFolders{
                       "ops/past",
                       "ops/scaling",
                       "ops/subtree",
+                      "ops/tenants",
                       "admin",
                       "config",
                       "server/data",
@@ -178,7 +180,8 @@ const std::map<std::string, Folder> kFolders{
     {"programs/zabctl",
      {.pure = false,
       .may_include = {"base", "zab", "net/sasl", "client", "recipes", "storage", "storage/backup",
-                      "storage/backup/store", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree", "znode"}}},
+                      "storage/backup/store", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree", "ops/tenants",
+                      "znode"}}},
 };
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.

@@ -136,6 +136,7 @@ CommandFamily acl_commands() {
                 entry<SetAcl>("setAcl", "Sets the ACL of a node or of a subtree"),
                 entry<AddAuth>("addauth", "Authenticates this connection, and later ones, with an additional identity"),
                 entry<WhoAmI>("whoami", "Lists the authenticated identities of this connection"),
+                can_command(),
             }};
 }
 

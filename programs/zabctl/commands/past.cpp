@@ -6,19 +6,18 @@
 #include "programs/zabctl/command.hpp"
 #include "programs/zabctl/context.hpp"
 #include "programs/zabctl/http_client.hpp"
+#include "programs/zabctl/input.hpp"
 #include "programs/zabctl/shell/shell.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/store/open.hpp"
 #include "wire/jute.hpp"
 
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <iostream>
 
 namespace zabd::zabctl {
 namespace {
@@ -407,15 +406,10 @@ class Undo : public Command {
         return steps;
     }
 
-    /// The event loop keeps running, so that the session stays alive.
     static asio::awaitable<void> ask(const Context& context) {
         if (::isatty(STDIN_FILENO) == 0) throw Failure(kFailed, "nothing was changed: add --yes to write this");
         context.output.message("Type yes to write this:");
-        asio::posix::stream_descriptor terminal(context.executor(), ::dup(STDIN_FILENO));
-        co_await terminal.async_wait(asio::posix::descriptor_base::wait_read, asio::use_awaitable);
-        terminal.native_non_blocking(false);
-        if (std::string answer; !std::getline(std::cin, answer) || trimmed(answer) != "yes")
-            throw Failure(kFailed, "nothing was changed");
+        return require_yes(context.executor());
     }
 
     static Failure failure(const ops::past::UndoFailure& failed) {
