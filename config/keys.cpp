@@ -184,8 +184,8 @@ void add_session_keys(KeyTable& keys, Config& config) {
     keys.add("reconfigEnabled", as_bool(core.zab.reconfig_enabled),
              "allow [dynamic reconfiguration](operations.md#add-remove-or-replace-a-server), which rewrites `zoo.cfg`",
              {.no_prefixed_flag = true});
-    keys.add("enforceQuota", as_flag(core.prepare.enforce_quota), "refuse writes over a hard quota",
-             {.controls_access = true, .restricts = true});
+    keys.add("enforceQuota", as_flag(core.prepare.enforce_quota),
+             "refuse writes over a hard quota, also without tenants", {.controls_access = true, .restricts = true});
     keys.mark("znode.container.*", {.no_prefixed_flag = true, .bare_flag = true});
     keys.mark("znode.container.", {.bare_flag = true});
     keys.add(
@@ -227,6 +227,10 @@ void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("ensembleAuthName", as_list(config.ensemble_names),
              "names of this ensemble. A client that sends another with the scheme `ensemble` is disconnected",
              {.controls_access = true, .as_given = true, .default_text = "any"});
+    keys.add("zabd.firstTenants", as_first_tenants(config.core.first_tenants),
+             "a list of names. A new ensemble starts with a read-only root and these [tenants](tenants.md), each as "
+             "after `zabctl tenant add NAME`. It has no effect on a tree that has nodes",
+             {.controls_access = true});
     keys.add("zabd.failedLoginsMax", as_number(authentication.failed_logins_max, {.min = kIntMin, .raised_to = 0}),
              "[failed authentication attempts](security.md#failed-logins) per address and minute; 0: no limit",
              {.controls_access = true});
@@ -405,6 +409,9 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("admin.needClientAuth", as_flag(draft.admin_needs_certificate),
              "require mTLS. A trusted client certificate grants the reader role",
              {.controls_access = true, .restricts = true, .as_given = true});
+    keys.add("zabd.admin.teamPort", as_number(admin.team_port, {.min = 1, .max = UINT16_MAX}),
+             "a further HTTPS port, with the address and stores of `secureClientPort`, at which a client's certificate "
+             "has the role application: [teams help themselves](tenants.md#help-yourself) there");
     keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operators.certificates).checked_by(check_subject),
              "subject of a certificate that grants this role");
     keys.add("zabd.admin.applicationCertificate.*",

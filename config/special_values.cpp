@@ -7,6 +7,7 @@
 #include "storage/backup/store/remote_address.hpp"
 #include "wire/keeper.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/tenant.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -103,6 +104,22 @@ KeyValue as_limit_rule(znode::LimitRules& field) {
         return field.size() > znode::kLimitRulesMax ? error("is one rule too many") : accepted();
     };
     return {parse};
+}
+
+KeyValue as_first_tenants(std::vector<std::string>& field) {
+    const auto parse = [&field](KeyInput input) {
+        field = comma_list(input.value);
+        if (field.empty()) return error("names no tenant. Write the names with commas, or remove the line");
+        if (field.size() > kFirstTenantsMax)
+            return error(fmt::format("has over {} names. Add the others with zabctl tenant add", kFirstTenantsMax));
+        for (const auto& name : field) {
+            const auto fault = znode::parse_tenant(name, znode::text_of(znode::default_tenant(name))).fault;
+            if (fault) return error("has a wrong name: " + *fault);
+            if (std::ranges::count(field, name) > 1) return error("names " + name + " twice");
+        }
+        return accepted();
+    };
+    return {parse, as_list(field).show};
 }
 
 KeyValue as_skip_acl(bool& check_acls) {

@@ -10,11 +10,15 @@
 
 namespace zabd::config {
 
+/// Their records must fit into one transaction.
+inline constexpr std::size_t kFirstTenantsMax = 1000;
+
 [[nodiscard]] KeyValue as_client_address(std::string& field);
 [[nodiscard]] KeyValue as_io_threads(std::optional<std::size_t>& field);
 [[nodiscard]] KeyValue as_four_letter_words(std::set<std::string>& field);
 [[nodiscard]] KeyValue as_keeper_flags(std::uint16_t& field);
 [[nodiscard]] KeyValue as_limit_rule(znode::LimitRules& field);
+[[nodiscard]] KeyValue as_first_tenants(std::vector<std::string>& field);
 [[nodiscard]] KeyValue as_skip_acl(bool& check_acls);
 [[nodiscard]] KeyValue as_digest_algorithm(std::string& field);
 [[nodiscard]] KeyValue as_auth_provider(std::set<std::string>& field);

@@ -111,6 +111,8 @@ TEST_CASE("keys that zabd acts on", "[config]") {
         {"extendedTypesEnabled=TRUE", [](auto& got) { return got.core.prepare.extended_types; }},
         {"reconfigEnabled=true", [](auto& got) { return got.core.zab.reconfig_enabled; }},
         {"enforceQuota=true", [](auto& got) { return got.core.prepare.enforce_quota; }},
+        {"zabd.firstTenants=shop, mail",
+         [](auto& got) { return got.core.first_tenants == std::vector<std::string>{"shop", "mail"}; }},
         {"znode.container.checkIntervalMs=50", [](auto& got) { return got.core.reaper.interval == 50ms; }},
         {"znode.container.checkIntervalMs=60000",
          [](auto& got) { return got.core.reaper.ttl_nodes_wait_for_interval; }},
@@ -229,6 +231,10 @@ TEST_CASE("what would be dangerous to ignore is an error", "[config]") {
         {"DigestAuthenticationProvider.digestAlg=SHA-7",
          "zoo.cfg:3: DigestAuthenticationProvider.digestAlg=SHA-7 is not a known hash, such as SHA1, SHA-256 or "
          "SHA3-256"},
+        {"zabd.firstTenants=a,b,a", "zoo.cfg:3: zabd.firstTenants=a,b,a names a twice"},
+        {"zabd.firstTenants=a/b",
+         "zoo.cfg:3: zabd.firstTenants=a/b has a wrong name: 'a/b' is not a name for a tenant: use 1 to 64 letters, "
+         "digits, '-' and '_'"},
         {"enforce.auth.schemes=key",
          "zoo.cfg:3: enforce.auth.schemes=key contains an unknown scheme: zabd supports only digest, ip, sasl and "
          "x509"},
