@@ -74,6 +74,7 @@ void parse_health_field(std::string_view name, std::string_view value, HealthRec
     if (name == "Members") record.declared_members = value == "declared";
     if (name == "Plaintext") record.plaintext_too = value == "open";
     if (name == "Locks") record.locks_delayed = value == "delayed";
+    if (name == "Hard quotas") record.ignores_quotas = value == "ignored";
     if (name == "Checking") record.checking = true;
     if (name == "Writes" && value != kWritesAccepted) record.refusal = parse_finding<RefusalKind>(kRefusalNames, value);
 }
@@ -123,6 +124,7 @@ std::string health_lines(const HealthRecord& record) {
     if (record.declared_members) add("Members", "declared");
     if (record.plaintext_too) add("Plaintext", "open");
     if (record.locks_delayed) add("Locks", "delayed");
+    if (record.ignores_quotas) add("Hard quotas", "ignored");
     for (const auto& warning : record.warnings) add("Warning", finding_text(warning));
     if (record.checking) add("Checking", "files");
     add("Writes", record.refusal ? finding_text(*record.refusal) : std::string(kWritesAccepted));

@@ -85,6 +85,7 @@ struct HealthRecord {
     bool declared_members = false;     // it has zabd.wantedMembersFile
     bool plaintext_too = false;        // it serves TLS, but other machines can also connect without
     bool locks_delayed = false;        // see core::LockDelay
+    bool ignores_quotas = false;       // as the leader, it would allow writes over a hard quota
 
     std::map<ServerId, Millis> round_trips{};  // to other members
     std::string advice{};  // how a healthy ensemble could be faster. Unlike a warning, it raises no alert

@@ -5,6 +5,7 @@
 #include "core/keeper_flags.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/history.hpp"
+#include "zab/tenant_guard.hpp"
 #include "znode/sequence_counter.hpp"
 
 #include <algorithm>
@@ -85,6 +86,11 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
             {wire::WarningKind::kMembers, "this server's lines are not in force, because the ensemble has the voters " +
                                               zab::voters_text(membership) +
                                               ". Restart each member with the same server lines"});
+    for (const auto& servers : {record.voters, record.observers})
+        for (const auto server : servers)
+            if (zab.serving() && zab.refuses_for_tenants(server))
+                record.warnings.push_back({wire::WarningKind::kMembers,
+                                           zab::server_name(server) + " " + std::string(zab::kRefusedForTenants)});
     if (const auto server = zab.serves_replaced_history(); server && zab.serving())
         record.warnings.push_back(
             {wire::WarningKind::kHistory, "split brain: " + zab::server_name(*server) +
@@ -147,6 +153,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (!pipeline.standalone()) add_members(record, zab);
     if (core_.options_.zab.priority == 0) record.advice = placement_advice(record, zab);
 
+    record.ignores_quotas = !core_.options_.prepare.enforce_quota && pipeline.machine().state().tenants.empty();
     if (const auto& delay = core_.clients_.lock_delay(); delay.active()) {
         record.locks_delayed = true;
         record.warnings.push_back({wire::WarningKind::kHistory, delay.text()});

@@ -1,9 +1,12 @@
 #include "base/number.hpp"
 #include "client/as_value.hpp"
 #include "programs/zabctl/command.hpp"
+#include "programs/zabctl/ensemble_status.hpp"
 #include "programs/zabctl/reply_text.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/subtree/walk.hpp"
+#include "wire/hidden_digests.hpp"
+#include "znode/path.hpp"
 
 #include <fmt/format.h>
 
@@ -13,6 +16,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::zabctl {
 namespace {
@@ -96,8 +100,8 @@ struct LimitFlag {
 constexpr std::array<LimitFlag, Quota::kLimits> kFlags{
     {{"-n,--count", "Soft limit on the number of nodes; servers log a warning above it"},
      {"-b,--bytes", "Soft limit on the bytes of data; servers log a warning above it"},
-     {"-N,--count-hard", "Hard limit on the number of nodes; enforced by servers with enforceQuota=true"},
-     {"-B,--bytes-hard", "Hard limit on the bytes of data; enforced by servers with enforceQuota=true"}}};
+     {"-N,--count-hard", "Hard limit on the number of nodes; needs a tenant in the ensemble, or enforceQuota=true"},
+     {"-B,--bytes-hard", "Hard limit on the bytes of data; needs a tenant in the ensemble, or enforceQuota=true"}}};
 
 /// The limits or the usage stored at `path`; nullopt if the node does not exist.
 asio::awaitable<std::optional<Quota>> read_quota(client::Client& client, std::string path) {
@@ -143,6 +147,45 @@ void warn_if_exceeded(const Output& output, const Quota& limits, const Quota& us
     check("bytes", "bytes", usage.bytes, limits.bytes, limits.bytes_hard);
 }
 
+asio::awaitable<bool> ensemble_has_tenants(client::Client& client) {
+    const std::string path(znode::kTenantsPath);
+    const auto records = co_await at(path, client.exists(path));
+    co_return records && records->num_children > 0;
+}
+
+bool anybody_may_create(const client::AclList& acl) {
+    return std::ranges::any_of(acl, [](const client::Acl& entry) {
+        return entry.id.scheme == "world" && (entry.permissions & wire::kCreate) != 0;
+    });
+}
+
+/// Where anybody may change the quotas, as in ZooKeeper, a hard one is no promise, and may be set ahead of enforceQuota.
+/// ZooKeeper and zabd before 0.7.0 do not tell whether they enforce it.
+asio::awaitable<void> check_enforced(Context& context, client::Client& client, bool quotas_are_closed) {
+    const bool has_tenants = co_await ensemble_has_tenants(client);
+    if (has_tenants) co_return;
+    const bool ignored = co_await any_named_reports(context, &wire::HealthRecord::ignores_quotas);
+    if (!ignored) co_return;
+    const std::string why = "the servers enforce no hard quota. Add a tenant, or set enforceQuota=true on all members";
+    if (quotas_are_closed) throw Failure(kFailed, "nothing was changed, because " + why);
+    context.output.warning(why);
+}
+
+/// New quota nodes inherit their protection. Those that zkCli.sh or zabctl before 0.7.0 has created are open.
+asio::awaitable<void> close_quota_nodes(client::Client& client, const std::string& path,
+                                        const client::AclList& closed) {
+    if (wire::hides_digests(closed)) co_return;
+    std::vector<std::string> nodes;
+    nodes.push_back(limits_path(path));
+    nodes.push_back(stats_path(path));
+    for (auto node = quota_path(path); node.size() > kQuotaRoot.size(); node.resize(node.rfind('/')))
+        nodes.push_back(node);
+    for (const auto& node : nodes) {
+        const auto [error, found] = co_await client.get_acl(node, kAsValue);
+        if (!error && found.acl == client::open_acl()) co_await at(node, client.set_acl(node, closed));
+    }
+}
+
 class SetQuota : public Command {
     std::string path_;
     Quota wanted_;
@@ -169,6 +212,12 @@ class SetQuota : public Command {
         if (!co_await at(path_, client->exists(path)))
             throw Failure(kNoNode, "no such node: " + path_, {path_ + " does not exist."});
         co_await refuse_nested(*client, path);
+        const std::string root(kQuotaRoot);
+        const auto [unreadable, protection] = co_await client->get_acl(root, kAsValue);
+        const bool closed = !unreadable && !anybody_may_create(protection.acl);
+        const bool is_hard = wanted_.count_hard != Quota::kUnset || wanted_.bytes_hard != Quota::kUnset;
+        if (is_hard && !context.output.zkcli()) co_await check_enforced(context, *client, closed);
+        if (closed) co_await close_quota_nodes(*client, path, protection.acl);
         co_await write(*client, path);
         const auto usage = co_await read_quota(*client, stats_path(path));
         if (usage) warn_if_exceeded(context.output, wanted_, *usage);
@@ -213,6 +262,10 @@ class ListQuota : public Command {
         if (limits) text += fmt::format("\nOutput quota for {} {}", path_, quota_text(*limits));
         if (limits && usage) text += fmt::format("\nOutput stat for {} {}", path_, quota_text(*usage));
         if (!limits) text += fmt::format("\nquota for {} does not exist.", path_);
+        if (!limits && !context.output.json()) {
+            const bool has_tenants = co_await ensemble_has_tenants(*client);
+            if (has_tenants) context.output.message("For a tenant's own quota, run: zabctl tenant show NAME");
+        }
         context.output.show({{"path", path_},
                              {"limits", limits ? quota_json(*limits) : Json()},
                              {"usage", limits && usage ? quota_json(*usage) : Json()}},
@@ -273,6 +326,7 @@ CommandFamily quota_commands() {
                 entry<ListQuota>("listquota", "Prints the quota of a node and its current usage"),
                 entry<DeleteQuota>("delquota", "Removes a quota, or only the limits given as flags"),
                 limits_command(),
+                tenant_command(),
             }};
 }
 

@@ -17,7 +17,8 @@ TEST_CASE("a health record is read as it was written, and only if it is whole", 
                               .differing = {ServerId{9}},
                               .refusal = {{RefusalKind::kDisk, "full: free space"}},
                               .warnings = {{WarningKind::kRestart, "a"}, {WarningKind::kDiskFull, "b"}},
-                              .checking = true};
+                              .checking = true,
+                              .ignores_quotas = true};
     const auto text = "Mode: leader\n" + health_lines(record);
     CHECK(parse_health_lines(text) == record);
     CHECK(parse_health_lines(health_lines({})) == HealthRecord());
