@@ -2,43 +2,68 @@
 
 #include "programs/setup/programs.hpp"
 #include "programs/setup/templates.hpp"
+#include "znode/path.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <re2/re2.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 namespace zabd::setup {
 namespace {
 
-// Exit codes of zabctl.
-constexpr int kNodeExists = 6;
-constexpr int kBadVersion = 7;
+constexpr int kNoNode = 5;  // an exit code of zabctl
 
 Words zabctl(Words words) {
     words.insert(words.begin(), {own_program("zabctl"), "--config", Path(kConfigDirectory) / kZabctlFile});
     return words;
 }
 
-/// `done`: the exit code if another member has been faster.
-Result<void> apply_once(const Words& words, int done) {
-    const auto finished = ZABD_TRY(run_program(zabctl(words)));
-    if (finished.code == 0 || finished.code == done) return {};
-    return failure(ErrorKind::kIo, "cannot close the ACLs: " + finished.messages);
+/// Empty if the node does not exist.
+Result<std::string> output_for_node(const Words& words) {
+    auto finished = ZABD_TRY(run_program(zabctl(words)));
+    if (finished.code == 0 || finished.code == kNoNode) return std::move(finished.output);
+    return failure(ErrorKind::kIo, "cannot check the applications' tenants: " + finished.messages);
 }
 
-/// While the root was open, any application could create the node. An ACL that somebody chose is kept.
-Result<void> provide_node(const std::string& client, std::ostream& out) {
-    const auto path = "/" + client, acl = acl_for_client(client);
-    ZABD_TRY(apply_once({"create", path, "", acl}, kNodeExists));
-    const auto found = ZABD_TRY(run_checked(zabctl({"--json", "getAcl", path})));
-    const auto is_only = [&](std::string_view entry) { return found.output == fmt::format("[\"{}\"]\n", entry); };
-    if (is_only("world:anyone:cdrwa")) {
-        ZABD_TRY(run_checked(zabctl({"setAcl", path, acl})));
-    } else if (!is_only(acl)) {
-        out << fmt::format("warning: {0} keeps another ACL. To give it to {1}, run: zabctl setAcl {0} {2}\n", path,
-                           client, acl);
+/// Those of `names` that are no children of the node. A client's name needs no escapes in JSON.
+Result<Words> absent_below(std::string_view path, const auto& names) {
+    const auto children = ZABD_TRY(output_for_node({"--json", "ls", std::string(path)}));
+    Words absent;
+    for (const auto& name : names)
+        if (!children.contains('"' + name + '"')) absent.push_back(name);
+    return absent;
+}
+
+/// A node's cversion counts the creations and the deletions of its children.
+Result<bool> has_every_tenant_it_ever_had() {
+    const auto stat = ZABD_TRY(output_for_node({"stat", std::string(znode::kTenantsPath)}));
+    std::int64_t changes = 0, tenants = 0;
+    return RE2::PartialMatch(stat, R"((?s)cversion = (\d+).*numChildren = (\d+))", &changes, &tenants) &&
+           tenants != 0 && tenants == changes;
+}
+
+Result<bool> is_open(std::string_view path) {
+    const auto acl = ZABD_TRY(output_for_node({"--json", "getAcl", std::string(path)}));
+    return acl.contains(R"("world:anyone:cdrwa")");
+}
+
+/// Returns the clients that are left without a tenant. For one of the first tenants, `tenant add` only creates the node,
+/// which a Java client with a chroot could not do itself.
+Result<Words> complete_tenants(const std::set<std::string>& clients, std::ostream& out) {
+    const auto missing = ZABD_TRY(absent_below(znode::kTenantsPath, clients));
+    const auto without_node = ZABD_TRY(absent_below(znode::kRootPath, clients));
+    const bool may_add = ZABD_TRY(has_every_tenant_it_ever_had());
+    for (const auto& name : without_node) {
+        const bool is_new = std::ranges::binary_search(missing, name);
+        if (is_new && !may_add) continue;
+        const auto added = run_checked(zabctl({"tenant", "add", name}));
+        if (added && is_new) out << "added the tenant " << name << '\n';
     }
-    return {};
+    return absent_below(znode::kTenantsPath, missing);  // another member's join may have been faster
 }
 
 }  // namespace
@@ -57,16 +82,23 @@ Result<void> add_member(const std::string& line, std::optional<ServerId> replace
     return {};
 }
 
-Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out) {
-    const auto root = ZABD_TRY(run_checked(zabctl({"stat", "/"})));
-    if (!root.output.contains("aclVersion = 0\n")) return {};
-    for (const auto& client : clients) ZABD_TRY(provide_node(client, out));
-    const auto filled = ZABD_TRY(run_checked(zabctl({"stat", "/"})));
-    if (!filled.output.contains(fmt::format("numChildren = {}\n", clients.size() + 1)))  // and /zookeeper
-        out << "warning: / has nodes of no application, which keep their ACLs. To list them, run: zabctl ls /\n";
-    for (const auto* path : {"/zookeeper/quota", "/zookeeper", "/"})
-        ZABD_TRY(apply_once({"setAcl", "--version=0", path, "world:anyone:r"}, kBadVersion));
-    out << "closed the ACLs: the root is read-only, and each application has a node of its name\n";
+Result<void> protect_clients(const std::set<std::string>& clients, std::ostream& out) {
+    const auto unprotected = ZABD_TRY(complete_tenants(clients, out));
+    Words commands;
+    for (const auto& name : unprotected) commands.push_back("zabctl tenant add " + name);
+    if (!unprotected.empty())
+        out << fmt::format(
+            "warning: these applications have no tenant, so their open nodes are open to all: {}. If one is gone for "
+            "good, delete its name from ensemble.conf, and run zabd init\n",
+            fmt::join(unprotected, ", "));
+    for (const auto path : {znode::kQuotaPath, znode::kSystemPath, znode::kRootPath}) {
+        const bool open = ZABD_TRY(is_open(path));
+        if (!open) continue;
+        commands.push_back(fmt::format("zabctl setAcl {} world:anyone:r", path));
+        if (path == znode::kRootPath)
+            out << "warning: / is open. Once it is read-only, only tenants can create their nodes there\n";
+    }
+    if (!commands.empty()) out << fmt::format("To protect the ensemble, run: {}\n", fmt::join(commands, " && "));
     return {};
 }
 

@@ -21,9 +21,10 @@ Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers);
 /// Continues a change that was interrupted.
 Result<void> add_member(const std::string& line, std::optional<ServerId> replaced, std::ostream& out);
 
-/// Gives each client a node, makes the built-in nodes read-only, and warns of others. Does nothing once the root's ACL
-/// has been set, so it undoes no later change.
-Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out);
+/// Creates the nodes of the clients' tenants. Adds a missing tenant if that can shut nobody out and undo no removal: its
+/// subtree does not exist, other tenants do, and none was ever removed. For the others, and for an open root, it prints
+/// one command line.
+Result<void> protect_clients(const std::set<std::string>& clients, std::ostream& out);
 
 /// Lets this machine's server write to its archive.
 Result<void> archive_now(const std::string& http_endpoint, const std::string& token);

@@ -102,7 +102,7 @@ private:
         }
         for (const auto& client : options_.clients) {
             ZABD_TRY(roster_.add_client(client));
-            advice_.push_back(fmt::format("On a member, run: zabctl create /{} '' {}", client, acl_for_client(client)));
+            advice_.push_back("If the ensemble runs already, run on a member: zabctl tenant add " + client);
         }
         if (advice_.empty() || options_.certificates.renew || !options_.archive.empty())
             advice_.emplace_back("Copy changed bundles to their machines. On a member, run as root: zabd join BUNDLE");
@@ -140,7 +140,8 @@ private:
     Result<void> write_members(const std::string& ca) {
         const auto password = ZABD_TRY(super_password());
         Bundle bundle{.roster = roster_, .ca = ca, .zabctl = zabctl_for_member(roster_.members(), password)};
-        bundle.settings = ZABD_TRY(PropertiesText::read(directory_ / kSettingsFile));
+        const auto source = ZABD_TRY(PropertiesText::read(directory_ / kSettingsFile));
+        bundle.settings = ZABD_TRY(PropertiesText::parse(source.with_first_tenants(roster_.clients()), kSettingsFile));
         bundle.token = ZABD_TRY(read_required(directory_ / kTokenFile));
         bundle.store_environment = ZABD_TRY(store_environment(directory_, bundle.settings));
         if (const auto digest = super_digest(password); bundle.settings.get(kSuperDigestKey) != digest)

@@ -212,7 +212,9 @@ Result<void> Installation::list_members(const wire::EnsembleLines& members) {
     return update(installed(kZabctlFile), zabctl.with("server", "server=" + connection_string(members) + "\n"), {});
 }
 
-Result<void> Installation::allow_founding() const {
+Result<void> Installation::allow_founding() {
+    settings_ = ZABD_TRY(PropertiesText::parse(settings_.with_first_tenants(bundle_->roster.clients()), kSettingsFile));
+    ZABD_TRY(update(installed(kSettingsFile), settings_.text(), owner_.may_read()));
     ZABD_TRY(make_directory(layout().home(), owner_.may_write()));
     ZABD_TRY(write_file(layout().file(storage::SideFile::kFounder), "", owner_.may_write()));
     return {};

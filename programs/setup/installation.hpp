@@ -33,7 +33,8 @@ public:
     Result<void> list_members(const wire::EnsembleLines& members);
     /// From its next start, the server may found an ensemble with all other voters. ZooKeeper's file `initialize` would not
     /// do: with it, a member that has lost its disk votes, and so may elect one that lacks acknowledged writes.
-    Result<void> allow_founding() const;
+    /// The new ensemble is closed, even if the bundle's zoo.cfg or the installed one names no first tenants.
+    Result<void> allow_founding();
 
 private:
     using Check = Result<void> (Installation::*)(const Path& draft) const;

@@ -135,8 +135,7 @@ private:
     }
 
     Result<void> found() {
-        out_ << "no member serves, and the archive is empty. If all members are empty too, they found a new ensemble\n"
-             << "Only a complete join closes its ACLs, so if this is interrupted, join again\n";
+        out_ << "no member serves, and the archive is empty. If all members are empty too, they found a new ensemble\n";
         ZABD_TRY(installation_.list_members(bundle_.roster.members()));
         ZABD_TRY(installation_.allow_founding());
         return start();
@@ -179,13 +178,13 @@ private:
                  << "If none is left, `zabctl status` names the cause. Fix it, and run `zabd join` again to finish.\n";
             return {};
         }
-        ZABD_TRY(close_acls(bundle_.roster.clients(), out_));
         ZABD_TRY(await_serving());
         if (standing_in(*members) == JoinFacts::Ensemble::kListsUs) {
             ZABD_TRY(installation_.list_members(*members));
             if (members->servers.at(bundle_.id).observer == bundle_.server().observer)
                 ZABD_TRY(write_file(kJoinedMark, ""));
         }
+        ZABD_TRY(protect_clients(bundle_.roster.clients(), out_));
         ZABD_TRY(test_archive());
         ZABD_TRY(print_status(out_));
         out_ << name() << " has joined.\n" << advice_;

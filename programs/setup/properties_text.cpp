@@ -1,9 +1,11 @@
 #include "programs/setup/properties_text.hpp"
 
 #include "base/text.hpp"
+#include "config/special_values.hpp"
 #include "programs/setup/files.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -15,11 +17,12 @@ namespace zabd::setup {
 namespace {
 
 constexpr auto kMemberKeys = R"((?:server|group|weight)\.\d+)";
+constexpr auto kFirstTenantsKey = R"(zabd\.firstTenants)";
 
 std::map<std::string, std::string> settings_in(const std::vector<Property>& properties) {
     std::map<std::string, std::string> values;
     for (const auto& [key, value, line] : properties)
-        if (!RE2::FullMatch(key, kMemberKeys)) values[key] = value;
+        if (!RE2::FullMatch(key, kMemberKeys) && !RE2::FullMatch(key, kFirstTenantsKey)) values[key] = value;
     return values;
 }
 
@@ -68,6 +71,12 @@ std::string PropertiesText::with(const char* keys, std::string_view lines) const
 
 std::string PropertiesText::with_members(const wire::EnsembleLines& members) const {
     return with(kMemberKeys, lines_text_of(members));
+}
+
+std::string PropertiesText::with_first_tenants(const std::set<std::string>& names) const {
+    std::vector first(names.begin(), names.end());
+    first.resize(std::min(first.size(), config::kFirstTenantsMax));  // a join adds the others
+    return with(kFirstTenantsKey, first.empty() ? "" : fmt::format("zabd.firstTenants={}\n", fmt::join(first, ",")));
 }
 
 }  // namespace zabd::setup

@@ -24,13 +24,14 @@ public:
     [[nodiscard]] const wire::EnsembleLines& members() const { return members_; }
     /// Empty if it is not set.
     [[nodiscard]] std::string get(std::string_view key) const;
-    /// Ignores order, comments and members.
+    /// Ignores order, comments, members and the first tenants.
     [[nodiscard]] std::set<std::string> keys_differing_from(const PropertiesText& other) const;
     [[nodiscard]] bool has_settings_of(const PropertiesText& other) const { return keys_differing_from(other).empty(); }
 
     /// The text with `lines` in place of all keys that match the regular expression. Without such keys, they go last.
     [[nodiscard]] std::string with(const char* keys, std::string_view lines) const;
     [[nodiscard]] std::string with_members(const wire::EnsembleLines& members) const;
+    [[nodiscard]] std::string with_first_tenants(const std::set<std::string>& names) const;
 
 private:
     std::string text_;

@@ -72,7 +72,7 @@ std::string Roster::text() const {
     for (const auto& [id, host] : removed_) text += fmt::format("removed.{}={}\n", std::to_underlying(id), host);
     for (const auto& [id, former] : predecessors_)
         text += fmt::format("replaces.{}={}\n", std::to_underlying(id), std::to_underlying(former));
-    return text + fmt::format("\n# The applications. Each has a certificate and a node of its name.\nclients={}\n",
+    return text + fmt::format("\n# The applications. Each has a certificate and a tenant of its name.\nclients={}\n",
                               fmt::join(clients_, ","));
 }
 

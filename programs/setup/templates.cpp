@@ -35,6 +35,12 @@ ssl.quorum.trustStore.location=/etc/zabd/ca.pem
 DigestAuthenticationProvider.superDigest={}
 zabd.admin.operatorTokenFile=/etc/zabd/operator-token
 
+# HTTPS for the applications' certificates: a team sees its own locks, sessions and past there.
+zabd.admin.teamPort=2282
+
+# Hard quotas refuse writes, also while there is no tenant.
+enforceQuota=true
+
 # Continuous backups, and the credentials of a bucket.
 zabd.archive.directory={}
 zabd.archive.environmentFile=/etc/zabd/store.env
@@ -43,7 +49,7 @@ zabd.archive.environmentFile=/etc/zabd/store.env
 audit.enable=true
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
 
-# The members change without a restart. zabd init and zabd join write their server lines.
+# The members change without a restart. zabd init and zabd join write their server lines, and zabd.firstTenants.
 reconfigEnabled=true
 standaloneEnabled=false
 )",
@@ -75,14 +81,12 @@ std::string zabctl_for_member(const wire::EnsembleLines& members, const std::str
 
 std::string zabctl_for_client(const wire::EnsembleLines& members, const std::string& name) {
     return fmt::format(
-        "# The application {0}, which owns the node /{0}. Try it: zabctl --config zabctl.conf ls /{0}\n"
+        "# The application {0}, whose tenant has the subtree /{0}. Try it: zabctl --config zabctl.conf ls /{0}\n"
         "# Other clients need the same three values. {3} has both the private key and the certificate.\n"
         "server={1}\n"
         "tls-ca={2}\n"
         "tls-cert={3}\n",
         name, connection_string(members), kCaFile, kClientKeyFile);
 }
-
-std::string acl_for_client(const std::string& name) { return "x509:CN=" + name + ":cdrwa"; }
 
 }  // namespace zabd::setup

@@ -20,7 +20,5 @@ namespace zabd::setup {
 [[nodiscard]] std::string connection_string(const wire::EnsembleLines& members);
 [[nodiscard]] std::string zabctl_for_member(const wire::EnsembleLines& members, const std::string& super_password);
 [[nodiscard]] std::string zabctl_for_client(const wire::EnsembleLines& members, const std::string& name);
-/// Of an application's node, in zabctl's syntax.
-[[nodiscard]] std::string acl_for_client(const std::string& name);
 
 }  // namespace zabd::setup

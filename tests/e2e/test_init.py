@@ -82,6 +82,15 @@ def test_every_command_can_be_repeated_and_no_id_returns(home):
     assert "server=a:2281,c:2281,d:2281,b:2281\n" in files(home)["shop/zabctl.conf"]
 
 
+def test_the_bundles_name_the_clients_as_first_tenants_whatever_the_source_says(home):
+    init("a b --client shop --client mail")
+    assert {"zabd.firstTenants=mail,shop", "enforceQuota=true"} < set(files(home)["b/zoo.cfg"].splitlines())
+    (home / "zoo.cfg").write_text(files(home)["zoo.cfg"] + "zabd.firstTenants=stale\nmaxClientCnxns=0")
+    assert "zabctl tenant add billing\n" in init("--client billing")
+    lines = files(home)["a/zoo.cfg"].splitlines()
+    assert [line for line in lines if line.startswith("zabd.firstTenants")] == ["zabd.firstTenants=billing,mail,shop"]
+
+
 def test_a_renewal_changes_only_the_certificates(home):
     init("a --days 1")
     before = files(home)

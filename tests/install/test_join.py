@@ -171,7 +171,7 @@ def test_joins_at_once_again_and_with_changes(copied):
     printed = member.type(f"sed -i /^zabd.archive.directory/d {CONFIGURATION}; {join}")     # as for a rollback
     assert "the bundle's in maxClientCnxns, zabd.archive.directory." in printed and "makes no backups" in printed
 
-    member.type(re.findall("zabctl create.*", site.type("zabd init --client billing"))[0])
+    member.type(re.findall("zabctl tenant add.*", site.type("zabd init --client billing"))[0])
     site.type("zabctl --config zabd-ensemble/billing/zabctl.conf create /billing/a\n"
               "! zabctl --config zabd-ensemble/billing/zabctl.conf ls /app")
 
@@ -211,7 +211,7 @@ def test_a_join_is_killed_after_each_file(copied):
     member.type(f"zabd join {host(1)}; {as_app(member)} create /app/kept     # prints: has joined")
 
 
-def test_nodes_that_were_created_before_the_root_was_closed(copied):
+def test_an_ensemble_that_forms_without_a_join_is_closed(copied):
     site, member = copied, copied[1]
     site.type("zabd init --client billing")
     for one in site.members:
@@ -219,15 +219,13 @@ def test_nodes_that_were_created_before_the_root_was_closed(copied):
         assert "waits for the other" in site.join(one)
         one.type("systemctl stop zabd")
     site.start()        # the ensemble forms without a join
-    member.type(f"for node in /app '/billing x auth::cdrwa' /other; do {as_app(member)} create $node; done")
-
-    printed = member.type("zabd join")
+    for node in ("/billing", "/other"):
+        member.type(f"{as_app(member)} create {node} || echo code $?      # prints: code 9")
+    member.type(f"{as_app(member)} create -p /app/kept")
     as_billing = "zabctl --config zabd-ensemble/billing/zabctl.conf"
-    site.type(f"{as_billing} create /app/intruder 2>&1 || :     # prints: does not permit")
-    member.type(f"{as_app(member)} create /app/kept; {as_app(member)} get /billing; zabctl get /other")
-    assert "warning: / has nodes of no application" in printed and "warning: /app" not in printed
-    member.type(*re.findall("warning: /billing .*(zabctl setAcl .*)", printed))
-    site.type(f"{as_billing} create /billing/kept")
+    site.type(f"{as_billing} create /app/intruder || echo code $?     # prints: code 9")
+    site.type(f"{as_billing} create -p /billing/kept")
+    assert "warning" not in member.type("zabd join")
 
 
 def test_lost_machines_without_a_shared_archive_lose_no_write(tmp_path):
