@@ -450,8 +450,8 @@ class RawConnection:
     pings      call() sends a ping if the reply is late, as a real client would
     """
 
-    def __init__(self, host, port, timeout=SECONDS):
-        self.socket = socket.create_connection((host, port), timeout=timeout)
+    def __init__(self, host, port, timeout=SECONDS, source=None):
+        self.socket = socket.create_connection((host, port), timeout, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.events = []
         self.session = None

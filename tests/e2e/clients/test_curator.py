@@ -53,17 +53,21 @@ def classes(tmp_path_factory):
     return target
 
 
-@pytest.fixture(scope="module")
-def seen(server, classes, tmp_path_factory):
+def tour(classes, directory, address, base, restart):
     """What the program printed for each scenario, by name."""
     command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-               "-cp", f"{classes}:{RECIPES}:/usr/share/java/slf4j-nop.jar", "Tour", server.address, "/curator"]
-    with Program(command, cwd=tmp_path_factory.mktemp("tour")) as program:
+               "-cp", f"{classes}:{RECIPES}:/usr/share/java/slf4j-nop.jar", "Tour", address, base]
+    with Program(command, cwd=directory) as program:
         program.expect("^restart$", timeout=TOUR_SECONDS_MAX)
-        server.restart()
+        restart()
         program.say("")
         program.end(timeout=TOUR_SECONDS_MAX)
         return dict(re.findall(r"^([\w-]+): (.*)$", program.output, re.MULTILINE))
+
+
+@pytest.fixture(scope="module")
+def seen(server, classes, tmp_path_factory):
+    return tour(classes, tmp_path_factory.mktemp("tour"), server.address, "/curator", server.restart)
 
 
 @pytest.mark.parametrize("scenario", EXPECTED)

@@ -112,13 +112,14 @@ final class Nodes {
                 client.transactionOp().setData().withVersion(0).forPath(session.path("kept"), new byte[2]));
         StringBuilder seen = new StringBuilder();
         for (CuratorTransactionResult result : results) seen.append(result.getType()).append(' ');
-        String created = results.get(1).getResultPath();
-        seen.append(created.substring(created.lastIndexOf('/') + 1));
+        String created = results.get(1).getResultPath(); // Java's client leaves a chroot in it
+        String name = created.substring(created.lastIndexOf('/') + 1);
+        seen.append(name);
         seen.append(" version=").append(results.get(2).getResultStat().getVersion());
         try {
             client.transaction().forOperations(
                     client.transactionOp().delete().forPath(session.path("kept")),
-                    client.transactionOp().check().withVersion(9).forPath(created));
+                    client.transactionOp().check().withVersion(9).forPath(session.path(name)));
         } catch (KeeperException.BadVersionException refused) {
             seen.append(" refused kept=").append(Session.exists(client, session.path("kept")));
         }
