@@ -21,6 +21,7 @@ import recipe_costs
 import recipe_rows
 import results
 import rows
+import tenant_floods
 import timings
 import worst_case_shapes
 import worst_cases
@@ -170,6 +171,15 @@ def test_the_tables_for_the_manual_show_each_figure_once_and_failures_but_no_goa
     assert lines[-1] == "| title | zabd | - | above | 390 | - | - | - |"
     assert ">= 9 x ZooKeeper" in results.in_short(missed)
     assert ">= 9 x ZooKeeper" in results.as_json([(row, missed)], [], environment)
+
+
+def test_each_flood_of_a_tenant_gets_its_answers(programs):
+    printed = subprocess.run([sys.executable, "-B", tenant_floods.__file__, "--rounds", "1", "--seconds", "0.1",
+                              "--silence", str(TIMES["zabd.silenceMs"])],
+                             env={**os.environ, "ZABD_BINARY": str(programs.zabd)}, stdout=subprocess.PIPE, text=True,
+                             check=True).stdout
+    rates = [int(line.split(" | ")[1].replace(",", "")) for line in printed.splitlines()[3:]]
+    assert len(rates) == len(tenant_floods.FLOODS) and all(rates), printed
 
 
 def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
