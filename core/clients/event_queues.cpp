@@ -51,7 +51,8 @@ void EventQueues::notify(const znode::Trigger& trigger, Zxid before, Zxid zxid) 
 void EventQueues::add_event(const znode::Trigger& trigger, Zxid before, Zxid zxid) {
     if (open_ && open_->frames.size() >= core_.options.send_buffer_bytes / 16) seal();
     if (!open_) {
-        open_ = std::make_shared<Fanout>(Fanout{.before = before, .since = core_.now.monotonic});
+        open_ = std::make_shared<Fanout>(Fanout{
+            .before = before, .since = core_.now.monotonic, .edition = core_.machine().state().tenants.edition()});
         count(sizeof(Fanout));
     }
     const wire::AclList* acl = nullptr;
@@ -65,8 +66,22 @@ void EventQueues::add_event(const znode::Trigger& trigger, Zxid before, Zxid zxi
     const auto size = write_event(trigger.type, trigger.path, zxid, writer);
     // When the tenants change, all waits for locks end, also those that would be refused now.
     const bool ends_wait = trigger.type == wire::kPlaceChanged;
-    open_->events.push_back({writer.begin(), size, acl, ends_wait ? 0 : trigger.path.size()});
+    open_->events.push_back({writer.begin(), size, acl, ends_wait ? 0 : trigger.path.size(),
+                             ends_wait ? nullptr : share_tenant(trigger.path)});
     count(size + sizeof(Fanout::Event));
+}
+
+std::shared_ptr<const znode::Tenant> EventQueues::share_tenant(std::string_view path) {
+    const auto& tenants = core_.machine().state().tenants;
+    const auto* tenant = tenants.empty() ? nullptr : tenants.covering(path);
+    if (!tenant) return nullptr;
+    if (edition_ != tenants.edition()) {
+        edition_ = tenants.edition();
+        copies_.clear();
+    }
+    auto& copy = copies_[tenant];
+    if (!copy) copy = std::make_shared<const znode::Tenant>(*tenant);
+    return copy;
 }
 
 /// For the last event.
@@ -157,6 +172,8 @@ std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
         const std::string_view path(fanout->frames.data() + event.begin + event.size - event.path_size,
                                     event.path_size);
         if (!client.is_admitted(tenants, path, permissions)) continue;
+        if (event.tenant && fanout->edition != tenants.edition() && znode::granted(*event.tenant, permissions) == 0)
+            continue;
         bytes.append(fanout->frames, event.begin, event.size);
         ++frames;
     }

@@ -42,6 +42,8 @@ struct Fanout {
         std::size_t size = 0;
         const wire::AclList* acl = nullptr;  // decides who may see it; nullptr: everyone may
         std::size_t path_size = 0;           // the path ends the frame. 0: the tenants need not be asked
+        /// As it was when the event happened. A later grant, or the tenant's removal, must not show the event.
+        std::shared_ptr<const znode::Tenant> tenant{};
     };
     struct Link {
         std::uint32_t event = 0;
@@ -50,6 +52,7 @@ struct Fanout {
 
     Zxid before;  // the state that does not show any of the events yet
     Instant since{};
+    znode::Tenants::Edition edition{};  // at the first event
     std::string frames{};
     std::vector<Event> events{};
     std::vector<Link> links{};
@@ -88,6 +91,8 @@ private:
     /// For the watchers in fired_.
     void notify(const znode::Trigger& trigger, Zxid before, Zxid zxid);
     void add_event(const znode::Trigger& trigger, Zxid before, Zxid zxid);
+    /// A copy of the tenant that has the path now; nullptr if none has.
+    [[nodiscard]] std::shared_ptr<const znode::Tenant> share_tenant(std::string_view path);
     [[nodiscard]] std::uint32_t add_link();
     /// Returns how many watchers the audience has.
     std::size_t notify_group(znode::Watches::WatcherGroup group);
@@ -102,8 +107,10 @@ private:
     std::shared_ptr<Fanout> open_;  // events are still added to it
     std::uint64_t revision_ = 0;    // of the watches, to which lists_ belong
     boost::unordered_flat_map<znode::Watches::WatcherGroup, List> lists_;
-    std::size_t bytes_ = 0;         // of all fanouts
-    std::size_t lists_queued_ = 0;  // of all clients
+    std::size_t bytes_ = 0;            // of all fanouts
+    std::size_t lists_queued_ = 0;     // of all clients
+    znode::Tenants::Edition edition_;  // to which copies_ belong
+    boost::unordered_flat_map<const znode::Tenant*, std::shared_ptr<const znode::Tenant>> copies_;
 
     // Scratch.
     znode::Watches::Fired fired_;
