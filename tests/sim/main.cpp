@@ -4,6 +4,7 @@
 #include "tests/sim/degraded/cases.hpp"
 #include "tests/sim/degraded/world.hpp"
 #include "tests/sim/mishandled/world.hpp"
+#include "tests/sim/tenants/world.hpp"
 #include "tests/sim/world.hpp"
 
 #include <CLI/CLI.hpp>
@@ -194,7 +195,7 @@ struct Sweep {
     double minutes = 0;
     bool fresh = false, keeps_going = false;
     bool prints_report = false, prints_hashes = false, wants_floors = false;
-    bool restores = false, degrades = false, mishandles = false, slips = false;
+    bool restores = false, degrades = false, mishandles = false, slips = false, shares = false;
     std::string case_name;
 };
 
@@ -241,6 +242,10 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
                  "an operator skips, repeats and swaps the steps of procedures, and follows remedies")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--changes", "--no-faults", "--floors");
+    app.add_flag("--tenants", sweep.shares,
+                 "an operator changes tenants and downgrades a member, amid owners and neighbours")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
+                   "--changes", "--careless", "--no-faults", "--floors");
     app.add_flag("--queues", sweep.options.queues, "the clients contend for locks and leases, and wait in the servers");
     app.add_flag("--local-clients", sweep.options.local_clients, "the clients connect as HTTP callers do");
     app.add_flag("--racing-reads", sweep.options.racing_reads,
@@ -274,6 +279,7 @@ int run_one(const Sweep& sweep, Totals& totals) {
     if (sweep.degrades) return run_degraded(sweep.options, sweep.case_name, sweep.prints_hashes, totals);
     if (sweep.mishandles)
         return run_own_world<mishandled::World>("--mishandled", sweep.options, sweep.prints_hashes, totals);
+    if (sweep.shares) return run_own_world<tenants::World>("--tenants", sweep.options, sweep.prints_hashes, totals);
     if (sweep.slips) return run_own_world<careless::World>("--careless", sweep.options, sweep.prints_hashes, totals);
     return run(sweep.options, sweep.restores, sweep.prints_hashes, totals);
 }

@@ -452,6 +452,7 @@ void Server::write(core::AppendToLog& output) {
         after(Duration(0), [this, zxid = output.zxid] {
             if (zxid > sequencer_.progress().log().zxid_durable) input([this, zxid] { step(core::LogDurable{zxid}); });
         });
+    if (on_append) on_append(output.zxid, output.txn);
     unflushed_.push_back({output.zxid, std::move(output.txn)});
 }
 

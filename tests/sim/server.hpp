@@ -113,6 +113,7 @@ public:
     // For callers that print what happens; may be empty.
     std::function<void(ServerId to, std::string_view notification)> on_notification;
     std::function<void(const core::Event&)> on_event;
+    std::function<void(Zxid zxid, const Bytes& txn)> on_append;  // the record is passed to the log
 
     // --- what goes wrong ---
     [[nodiscard]] Disk& disk() { return store_.disk(); }
