@@ -222,7 +222,14 @@ public:
         std::vector candidates{&acl_};
         if (const auto& by_default = engine_->acl_of({}); by_default != acl_) candidates.push_back(&by_default);
         for (const auto* acl : candidates) {
-            if (*acl == parent_acl() || wire::anybody_may(wire::kCreate, *acl)) continue;
+            if (*acl == parent_acl() || *acl == open_acl()) continue;
+            if (wire::anybody_may(wire::kCreate, *acl)) {  // so it must not go into a protected subtree
+                auto read = maker_.get_acl(path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)), {});
+                read.after_sync = true;
+                const auto [unread, above] = co_await send_request<NodeAcl>(engine_, std::move(read));
+                if (unread && unread != Errc::kNoAuth) co_return unread;
+                if (!wire::anybody_may(wire::kCreate, above.acl)) continue;
+            }
             const auto error = co_await try_with_child(path, *acl);
             if (!error) co_return co_await create(path, *acl);
             if (error != Errc::kNoAuth) co_return error;

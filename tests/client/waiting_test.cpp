@@ -99,7 +99,7 @@ TEST_CASE("a deadline passes while the server is silent", "[waiting]") {
         Proxy proxy(executor, server_address(), unlimited);
         auto client = co_await Client::connect(site.connection_string_at(proxy.address()));
         proxy.be_silent(true);
-        co_await expect(Errc::kOperationTimeout, client.create("/a", "", {.timeout = 50ms}));
+        co_await expect(Errc::kOperationTimeout, client.create("/a", "", {.acl = &open_acl(), .timeout = 50ms}));
         co_await expect(Errc::kOperationTimeout, client.get("/", {.linearizable = true, .timeout = 50ms}));
         proxy.be_silent(false);
         co_await expect_node(client, "/a");  // it was under way
