@@ -4,7 +4,7 @@
 #include "ops/subtree/import_check.hpp"
 #include "wire/contenders.hpp"
 #include "wire/disposable.hpp"
-#include "wire/hidden_digests.hpp"
+#include "wire/jute.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
@@ -111,7 +111,7 @@ private:
         while (path != options_.root && kept_.emplace(path = znode::parent_path(path)).second) continue;
     }
 
-    /// Those that are missing become directories. The nearest other one has the ACL to inherit.
+    /// Those that are missing become directories.
     asio::awaitable<void> read_ancestors(client::Client& client) {
         static const subtree::ExportedNode kDirectory{.path = "", .data = "", .acl = {}, .lacks_data = true};
         std::vector<std::string> paths;
@@ -119,37 +119,28 @@ private:
         const auto found = co_await subtree::look_up(client, std::move(paths));
         for (const auto& node : found) {
             if (subtree::exists(node)) {
-                if (!node.error) acl_above_ = node.acl;
+                note_parent_acl(node.acl);
                 break;
             }
             files_.emplace(node.path, &kDirectory);
         }
     }
 
-    /// `inherited` is nullptr if the caller may not read it.
-    [[nodiscard]] wire::AclList acl_of_new(const std::string& path, const wire::AclList* inherited) const {
-        if (options_.acl) return *options_.acl;
-        if (inherited == nullptr || wire::hides_digests(*inherited))
-            throw Failure{Errc::kNoAuth, path,
-                          path +
-                              " would get the ACL of its parent, but to read all of that needs the admin "
-                              "permission: add such an identity with --auth, or name an ACL with --acl"};
-        return inherited->empty() ? client::open_acl() : *inherited;  // empty: ClickHouse Keeper
+    void note_parent_acl(const wire::AclList& acl) {
+        plan_.parent_acl_bytes = std::max(plan_.parent_acl_bytes, wire::encoded(acl).size());
     }
 
     ApplyPlan finish() {
         std::vector<PastNode> then, now;
-        std::map<std::string_view, const wire::AclList*> acls;  // a new node has that of its nearest existing ancestor
         for (const auto& [path, file] : files_) {
             const auto found = now_.find(path);
             if (found == now_.end()) {
-                const auto parent = acls.find(znode::parent_path(path));
-                acls[path] = parent != acls.end() ? parent->second : acl_above_ ? &*acl_above_ : nullptr;
-                then.push_back({path, std::string(file->bytes()), acl_of_new(path, acls[path])});
+                if (const auto parent = now_.find(znode::parent_path(path)); parent != now_.end())
+                    note_parent_acl(parent->second.acl);
+                then.push_back({path, std::string(file->bytes()), options_.acl.value_or(client::parent_acl())});
                 continue;
             }
             const auto& node = found->second;
-            acls[path] = &node.acl;
             plan_.matched += path == options_.root ? 0 : 1;
             if (file->lacks_data && !node.data.empty()) plan_.with_data.push_back(path);
             if (file->lacks_data || file->data == node.data) {
@@ -183,7 +174,6 @@ private:
     std::map<std::string, PastNode, std::less<>> now_;  // without ephemerals, and what is excluded or unreadable
     Paths used_;
     Paths kept_;  // those, and the ancestors of all that stay
-    std::optional<wire::AclList> acl_above_;
     ApplyPlan plan_;
 };
 
@@ -222,7 +212,9 @@ asio::awaitable<ApplyPlan> prepare_apply(client::Client& client, const subtree::
 asio::awaitable<void> write_apply(subtree::Tree& tree, const subtree::DirectoryNodes& files,
                                   const ApplyOptions& options, const ApplyPlan& plan, UndoMode mode) {
     if (plan.writes.steps.empty()) co_return;
-    const bool atomic = is_one_transaction(plan.writes, tree.bounds);
+    auto bounds = tree.bounds;
+    bounds.parent_acl_bytes = plan.parent_acl_bytes;
+    const bool atomic = is_one_transaction(plan.writes, bounds);
     if (!atomic && mode == UndoMode::kAtomic)
         throw Failure{Errc::kRequestTooLarge, options.root,
                       std::to_string(plan.writes.steps.size()) + " changes are too much for one transaction"};
@@ -233,9 +225,9 @@ asio::awaitable<void> write_apply(subtree::Tree& tree, const subtree::DirectoryN
         checked.steps = plan.checks;
         checked.steps.insert(checked.steps.end(), plan.writes.steps.begin(), plan.writes.steps.end());
     }
-    const bool checks_all = !checked.steps.empty() && is_one_transaction(checked, tree.bounds);
+    const bool checks_all = !checked.steps.empty() && is_one_transaction(checked, bounds);
     const auto& chosen = checks_all ? checked : plan.writes;
-    const auto failed = co_await write_undo(tree.client, chosen, mode, tree.bounds);
+    const auto failed = co_await write_undo(tree.client, chosen, mode, bounds);
     if (failed) throw apply_failure(*failed);
     if (checks_all) co_return;
 

@@ -32,6 +32,7 @@ struct ApplyPlan {
     std::vector<std::string> with_data;      // their directories state none
     std::set<std::string> matched_patterns;  // of the exclusions, by a file or a node
     bool root_exists = false;
+    std::size_t parent_acl_bytes = 0;  // of the longest ACL that a new node inherits
 };
 
 /// Reads the subtree as it is now.

@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "ops/subtree/node_steps.hpp"
 #include "wire/acl_text.hpp"
+#include "wire/inherited_acl.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -153,7 +154,7 @@ std::string misspelt_field(const json& line, const std::string& name, const json
 }
 
 /// Adds the fields without an effect to `ignored`. All fields but the path have a default, so a misspelt one would
-/// empty the node or open it to everybody.
+/// empty the node or change its protection.
 void check_fields(const json& line, std::set<std::string>& ignored) {
     constexpr std::array kFields{"path", "data",   "data_base64",      "null",        "acl",
                                  "kind", "ttl_ms", "sequence_counter", "source_stat", "end_line"};
@@ -171,8 +172,7 @@ void check_fields(const json& line, std::set<std::string>& ignored) {
 }
 
 ExportedNode node_of_zabctl(const json& line) {
-    ExportedNode node{
-        .path = string_of(line, "path"), .data = "", .acl = {{wire::kAllPermissions, {"world", "anyone"}}}};
+    ExportedNode node{.path = string_of(line, "path"), .data = "", .acl = wire::parent_acl()};
     if (node.path == "/") node.path.clear();
     if (!node.path.empty()) check_path(node.path);
     if (line.contains("data")) node.data = string_of(line, "data");

@@ -1,7 +1,7 @@
 // Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats.
 //
-// Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. An empty ACL
-//           is open, as in ClickHouse Keeper.
+// Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. A line whose
+//           ACL is missing or empty names none. Exports up to 0.6.0 omit the open one.
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
 //           Paths are absolute. Of an export of "/", /zookeeper is left out, as zabctl does.
 //           Both end with {"end":true,"nodes":N}, which has "hidden_by_acls":true if nodes are missing. zabctl announces
@@ -37,7 +37,7 @@ struct ExportedNode {
     znode::Kind kind = znode::Kind::kPersistent;
     std::int64_t ttl_ms = 0;                  // above 0 for kTtl
     bool lacks_data = false;                  // its line has none, so an existing node keeps its data
-    bool lacks_acl = false;                   // which stands for an open one
+    bool lacks_acl = false;                   // so an existing node keeps its own, and `acl` is wire::parent_acl()
     std::optional<std::int64_t> counter{};    // the number of the source's next sequential child; below 2^31
     std::optional<wire::Stat> source_stat{};  // only zxids, times, version and aversion
 

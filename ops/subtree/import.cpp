@@ -19,6 +19,11 @@ namespace asio = boost::asio;
 using client::Errc;
 using client::kAsValue;
 
+/// Inherited ACLs make a transaction larger than its request.
+bool may_be_too_large(const boost::system::error_code& error) {
+    return error == Errc::kConnectionLoss || error == Errc::kRequestTooLarge || error == Errc::kMarshallingError;
+}
+
 class Importer {
 public:
     Importer(Tree& tree, std::vector<ExportedNode> nodes, Existing existing, Written& written)
@@ -35,7 +40,7 @@ public:
                 co_await plan(outcome.step + 1, part.end());
                 continue;
             }
-            if (outcome.error == Errc::kConnectionLoss) {
+            if (may_be_too_large(outcome.error)) {
                 const bool retry = co_await part.shrink_after_loss(tree_.client, done, bounds);
                 if (retry) continue;
             }
@@ -92,10 +97,11 @@ private:
         const auto& node = nodes_[index];
         if (existing_ == Existing::kFail && node.path != znode::kRootPath)
             throw Failure{Errc::kNodeExists, node.path, "", written_.nodes == 0 ? "" : effect()};
+        const auto& wanted = node.lacks_acl ? client::open_acl() : node.acl;  // which an old export has omitted
         // Without its digests, the exported ACL would lock the owner out.
         plans_[index] = {.exists = true,
                          .overwrites = overwrites(existing_, found.stat),
-                         .acl_differs = found.acl != node.acl && !wire::hides_digests(node.acl)};
+                         .acl_differs = found.acl != wanted && !wire::hides_digests(node.acl)};
     }
 
     void add(std::size_t step, Transaction& part) const {

@@ -47,7 +47,7 @@ asio::awaitable<void> ImportCheck::begin(Tree& tree) {
     above.emplace_back(znode::kRootPath);  // a chroot may be missing too
     const auto found = co_await look_up(tree.client, std::move(above));
     for (const auto& node : found)
-        if (!exists(node)) places_[hash_of_path(node.path)].acl_if_new = interned(client::open_acl());
+        if (!exists(node)) places_[hash_of_path(node.path)].acl_if_new = interned(client::parent_acl());
 }
 
 asio::awaitable<void> ImportCheck::add(Tree& tree, const std::vector<ExportedNode>& nodes) {
@@ -109,8 +109,8 @@ void ImportCheck::note_new(const ExportedNode& node) {
     if (tried_.emplace(Action::kCreate, above, above ? 0 : hash_of_path(parent), own, node.kind).second)
         trials_.push_back({Action::kCreate, {node.path, "", node.acl, node.kind, node.ttl_ms}, above != nullptr});
     if (const auto place = places_.find(hash); place != places_.end()) place->second.acl_if_new = own;
-    const bool plain =
-        node.kind == znode::Kind::kPersistent && !places_.contains(hash) && node.acl == client::open_acl();
+    const bool may_be_open = node.acl == client::open_acl() || node.acl == client::parent_acl();
+    const bool plain = node.kind == znode::Kind::kPersistent && !places_.contains(hash) && may_be_open;
     new_bytes_ += memory_of_node(node.path, node.bytes().size(), plain);
     note_size(node, wire::encoded(node.acl).size() + (node.kind == znode::Kind::kTtl ? sizeof node.ttl_ms : 0));
 }

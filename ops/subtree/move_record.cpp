@@ -96,9 +96,8 @@ std::string MoveRecord::text(Phase phase) const {
 }
 
 void MoveRecord::add_creation(Transaction& part) const {
-    const client::AclList acl{{wire::kRead | wire::kWrite, {"world", "anyone"}}};  // another user may finish the move
     if (found_) part.remove(path_, {.version = found_->version});
-    part.create(path_, text(has_counters() ? Phase::kDeleting : Phase::kCopying), {.acl = &acl});
+    part.create(path_, text(has_counters() ? Phase::kDeleting : Phase::kCopying), {.acl = &client::parent_acl()});
 }
 
 void MoveRecord::add_progress(Transaction& part, Phase phase) const { part.set(path_, text(phase)); }
@@ -133,7 +132,7 @@ asio::awaitable<void> MoveRecord::reconcile_node(client::Client& client, const F
     const bool is_copy = found.stat.czxid <= stopped_ && (unchanged_ == Zxid{} || wanted.stat.czxid <= unchanged_);
     const bool original_written = wanted.stat.mzxid > unchanged_;
     const bool copy_written = !is_copy || found.stat.version != 0;
-    const bool same_acl = wanted.acl == found.acl;
+    const bool same_acl = wanted.acl == found.acl || wanted.acl == client::parent_acl();
     const bool acl_conflicts = !same_acl && (wanted.stat.aversion != 0) == (!is_copy || found.stat.aversion != 0);
     if ((!same_data && original_written == copy_written) || acl_conflicts || found.stat.ephemeral_owner != 0) {
         throw Failure{

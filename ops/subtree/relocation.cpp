@@ -4,6 +4,7 @@
 #include "ops/subtree/move_record.hpp"
 #include "ops/subtree/state_reader.hpp"
 #include "wire/hidden_digests.hpp"
+#include "wire/jute.hpp"
 #include "znode/path.hpp"
 
 #include <boost/asio/this_coro.hpp>
@@ -29,6 +30,8 @@ using recipes::subtree::Batches, recipes::subtree::Detail, recipes::subtree::Sup
 Failure concurrent_change(const std::string& path, std::string effect = {}) {
     return {Errc::kBadVersion, path, fmt::format("somebody else has changed {} meanwhile", path), std::move(effect)};
 }
+
+bool is_open_acl(const wire::AclList& acl) { return acl.empty() || acl == client::open_acl(); }  // empty: Keeper
 
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
 /// 1. A large subtree is read again for that. A node that is newer than all of the survey may differ from its copy.
@@ -108,6 +111,8 @@ private:
                             target.path)};
         if (exists(target) && !resumes_) throw Failure{Errc::kNodeExists, target.path};
         if (!exists(place)) throw Failure{place.error, place.path};
+        place_is_open_ = !place.error && is_open_acl(place.acl);
+        place_acl_bytes_ = wire::encoded(place.acl).size();
         const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
         co_await batches_.survey(note);
         if (!batches_.whole() && !resumes_) co_await require_memory(tree_, wanted_.to, bytes_);
@@ -175,6 +180,7 @@ private:
                 continue;
             }
             auto& copy = copies_.emplace_back(found_node(std::move(node)));
+            if (!place_is_open_) choose_acl(copy);
             copy.counter = creations_of(pinned_ && copy.path == wanted_.from ? root_.stat : copy.stat);
             copy.path = target_of(copy.path);
             counters_.add(copy);
@@ -182,7 +188,21 @@ private:
         co_return !batch.empty();
     }
 
-    /// The same for originals_.
+    /// Most nodes are open only because nobody has named an ACL, and their copies must not open a protected place. So
+    /// they inherit, down to the first node whose ACL is another one or has been set. `copy` still has the source's path.
+    void choose_acl(FoundNode& copy) {
+        for (std::string_view up = copy.path; up.size() > wanted_.from.size();) {
+            up = znode::parent_path(up);
+            if (with_own_acl_.contains(up)) return;
+        }
+        if (is_open_acl(copy.acl) && copy.stat.aversion == 0) {
+            copy.acl = client::parent_acl();
+        } else if (copy.stat.num_children != 0) {
+            with_own_acl_.insert(copy.path);
+        }
+    }
+
+    /// The same as read_copies() for originals_.
     asio::awaitable<bool> read_originals() {
         const Batches::Check note = [this](const Visit& node) {
             if (node.stat.mzxid > newest_ && !is_pin(node.path)) throw concurrent_change(node.path);
@@ -198,6 +218,7 @@ private:
 
     asio::awaitable<void> write() {
         bounds_ = batches_.bounds();
+        bounds_.parent_acl_bytes = place_acl_bytes_;
         if (batches_.whole()) {
             while (co_await read_copies()) continue;
             if (wanted_.moves) co_await read_originals();
@@ -385,6 +406,9 @@ private:
     std::int64_t gaps_ = 0;  // by which the counters of the copies must advance
     std::pair<std::int64_t, std::string> widest_gap_;
     std::set<std::string> former_pins_;
+    bool place_is_open_ = false;  // the target's parent
+    std::size_t place_acl_bytes_ = 0;
+    std::set<std::string, std::less<>> with_own_acl_;  // the topmost such parents in the source
 
     std::vector<FoundNode> copies_;               // to be created next, with their new paths
     std::vector<Visit> originals_;                // to be deleted next, children first

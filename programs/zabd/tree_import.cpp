@@ -8,6 +8,7 @@
 #include "ops/subtree/export_file.hpp"
 #include "storage/backup/new_history.hpp"
 #include "wire/hidden_digests.hpp"
+#include "wire/inherited_acl.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/open_acl.hpp"
 #include "znode/path.hpp"
@@ -68,7 +69,10 @@ private:
             return refused_node(node, "a TTL node would expire at once without its times. Export with --stat");
         if (wire::hides_digests(node.acl))
             return refused_node(node, "the export lacks the digests in its ACL. Export with the admin permission");
-        if (!znode::normalized_acl(node.acl, {}, {.x509 = true, .sasl = true}))
+        if (node.lacks_acl) inherited_acls_.emplace(znode::parent_path(node.path), wire::kOpenAclInStream);
+        if (node.path == root_ && !node.lacks_acl && !wire::anybody_may(wire::kCreate, node.acl))
+            acl_of_ancestors_ = node.acl;
+        if (!node.lacks_acl && !znode::normalized_acl(node.acl, {}, {.x509 = true, .sasl = true}))
             return refused_node(node, "its ACL is invalid");
         counters_.add(node);
         return {};
@@ -80,9 +84,11 @@ private:
         if (!node.source_stat) ++nodes_without_stat_;
         for (const auto zxid : {stat.czxid, stat.mzxid, stat.pzxid})
             if (zxid != kZxidUnknown) zxid_highest_ = std::max(zxid_highest_, zxid);
+        const auto acl = node.lacks_acl ? inherited_acls_[std::string(znode::parent_path(node.path))] : id_of(node.acl);
+        if (const auto parent = inherited_acls_.find(node.path); parent != inherited_acls_.end()) parent->second = acl;
         wire::SnapshotNode element{.path = node.path,
                                    .data = node.data ? Bytes::copy_of(node.bytes()) : Bytes(),
-                                   .acl = id_of(node.acl),
+                                   .acl = acl,
                                    .czxid = stat.czxid,
                                    .mzxid = stat.mzxid,
                                    .ctime_ms = stat.ctime,
@@ -96,12 +102,13 @@ private:
         return refused_node(node, "the export has this node twice, or lacks its parent before it");
     }
 
+    /// As `create -p` makes them. The root is that of any new data directory.
     void add_ancestors() {
         if (root_ == znode::kRootPath) return;
         for (std::size_t slash = 0; slash != std::string::npos; slash = root_.find('/', slash + 1))
             add_own(wire::SnapshotNode{.path = slash == 0 ? "/" : root_.substr(0, slash),
                                        .data = Bytes::copy_of(std::string_view()),
-                                       .acl = wire::kOpenAclInStream,
+                                       .acl = slash == 0 ? wire::kOpenAclInStream : id_of(acl_of_ancestors_),
                                        .creations = 1});
     }
 
@@ -138,7 +145,9 @@ private:
     core::ImportedState& state_;
     std::string root_;
     ops::subtree::NeededCounters counters_;
-    std::map<std::string, std::int64_t> acl_ids_;  // by the encoded list
+    std::map<std::string, std::int64_t> acl_ids_;         // by the encoded list
+    std::map<std::string, std::int64_t> inherited_acls_;  // by the path of a parent whose child's line has no ACL
+    wire::AclList acl_of_ancestors_ = znode::open_list();
     Zxid zxid_highest_;
     std::size_t nodes_ = 0;
     std::size_t nodes_without_stat_ = 0;

@@ -226,10 +226,11 @@ def test_a_new_node_is_as_protected_as_its_parent(ask, bob, base, tmp_path):
     assert [bob.get_acls(f"{base}/{name}")[0] for name in ("open", "named")] == [OPEN_ACL_UNSAFE, ONLY_BOB]
 
 
-def test_an_acl_whose_digests_are_hidden_is_not_inherited(ask, zk, bob, base, tmp_path):
-    bob.set_acls(base, [*ONLY_BOB, make_acl("world", "anyone", read=True, create=True)])
-    assert "--acl" in ask("apply", write(tmp_path, {"a": b""}), base, code=NOT_ALLOWED).err
-    assert nodes(zk, base) == {}
+def test_hidden_digests_are_inherited_if_the_server_can_do_that(ask, bob, base, tmp_path, server_kind):
+    others = make_acl("world", "anyone", read=True, create=True)
+    bob.set_acls(base, [*ONLY_BOB, others])
+    ask("apply", write(tmp_path, {"a": b""}), base)
+    assert bob.get_acls(base + "/a")[0] == ([*ONLY_BOB, others] if server_kind == "zabd" else [others])
 
 
 def test_an_unreadable_node_matters_only_if_it_may_have_to_change(ask, zk, bob, base, tmp_path):

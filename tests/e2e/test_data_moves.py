@@ -95,7 +95,7 @@ def test_an_export_from_keeper_is_open_and_reuses_no_number(server):
     names = make_queues(server)
     with mock_keeper(server) as address:
         text = zabctl(address, "export", "/").stdout
-    assert "acl" not in text and "keeper" not in text
+    assert text.count('"acl":["world:anyone:cdrwa"]') == text.count('"path"') and "keeper" not in text
     assert imported(server, text) == ""
     assert [next_number(server, f"/to/from/{name}") for name in names] == [10, 10, 10]
     assert "/keeper/api_version" in exported(server, "/"), "on other servers it is a user's node"

@@ -364,7 +364,7 @@ def test_what_is_exported_can_be_imported_elsewhere(ask, zk, base, tmp_path):
     *lines, end = [json.loads(line) for line in exported.out.splitlines()]
     assert end == {"end": True, "nodes": 154}
     assert len(lines) == 154 and "154 nodes exported" in exported.err
-    assert lines[0] == {"path": "", "data": "", "end_line": True}
+    assert lines[0] == {"path": "", "data": "", "acl": ["world:anyone:cdrwa"], "end_line": True}
     assert {"path": "/read-only", "data": "", "acl": ["world:anyone:r"]} in lines
     assert all(line["path"] != "/ephemeral" for line in lines)
 
@@ -450,7 +450,8 @@ def test_an_export_leaves_the_file_alone_until_it_is_whole(ask: Ask, server: har
     assert "no/such" in ask("export", base, "-o", str(tmp_path / "no/such/directory"), code=FAILED).err
     (tmp_path / "link").symlink_to("tree")
     ask("export", base, "-o", str(tmp_path / "link"))
-    assert file.read_text() == '{"path":"","data":"","end_line":true}\n{"end":true,"nodes":1}\n'
+    assert file.read_text() == ('{"path":"","data":"","acl":["world:anyone:cdrwa"],"end_line":true}\n'
+                                '{"end":true,"nodes":1}\n')
     assert (tmp_path / "link").is_symlink() and file.stat().st_mode & 0o777 == 0o640
     assert ask("export", base, "-o", "/dev/stdout").out == file.read_text()
     assert sorted(path.name for path in tmp_path.iterdir()) == ["link", "tree"], "nothing is left beside it"

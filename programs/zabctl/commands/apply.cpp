@@ -1,6 +1,6 @@
 // `apply` makes a subtree equal to a directory of files (ops/past/apply.hpp).
 //
-// It works without the chroot, because a new node may inherit its ACL from above that. So paths include the chroot.
+// It works without the chroot, because it may have to create that. So paths include the chroot.
 // Values are printed only on request, because they may be secrets and the output may be the log of a pipeline.
 #include "ops/past/apply.hpp"
 

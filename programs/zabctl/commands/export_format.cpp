@@ -34,7 +34,8 @@ std::optional<Json> ExportFormat::line(const ops::subtree::FoundNode& node, cons
     Json line{{"path", relative}};
     put_data(line, node.data.value_or(""));
     if (!node.data) line["null"] = true;
-    if (!node.acl.empty() && node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
+    const bool open = node.acl.empty() || node.acl == client::open_acl();  // empty: Keeper
+    if (!open) line["acl"] = json_of(node.acl);
     if (node.kind == znode::Kind::kContainer || shown_as_container) line["kind"] = "container";
     if (node.kind == znode::Kind::kTtl) {
         line["kind"] = "ttl";
@@ -43,6 +44,7 @@ std::optional<Json> ExportFormat::line(const ops::subtree::FoundNode& node, cons
     const auto counter = of_keeper ? keeper_counter_bound(stat) : ops::subtree::creations_of(stat);
     if (counter > (with_stat ? 0 : stat.num_children)) line["sequence_counter"] = counter;
     if (with_stat) line["source_stat"] = exported_stat(stat);
+    if (open) line["acl"] = json_of(client::open_acl());  // last, so that the line begins as it did up to 0.6.0
     return line;
 }
 

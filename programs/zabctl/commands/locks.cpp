@@ -136,7 +136,7 @@ class RunUnderLock : public Command {
         app.add_option("--layout", layout_, "Client libraries that the lock nodes are compatible with (default: both)")
             ->type_name("{both,curator,kazoo}")
             ->check(CLI::IsMember({"both", "curator", "kazoo"}).description(""));
-        app.add_option("--acl", acl_, "ACL of the created nodes (default: world:anyone:cdrwa)")->type_name("ACL");
+        app.add_option("--acl", acl_, "ACL of the created nodes (default: that of their parent)")->type_name("ACL");
         app.add_flag("--container-parents", container_parents_, "Create missing ancestors as containers");
         app.add_option("--wait", wait_seconds_,
                        "Timeout for acquiring the lock or the leadership: 5m, 1h, or a number of seconds")

@@ -56,7 +56,7 @@ void CreateOperation::declare(CLI::App& app) {
     data.declare(app);
     app.add_option_function<std::string>(
            "acl", [this](const std::string& words) { acl_words = words; },
-           "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")
+           "ACL as scheme:id:cdrwa,... (default: that of the parent)")
         ->type_name("ACL");
     app.add_flag("-s,--sequential", sequential, "Sequential node: the server appends an increasing number to the name");
     auto* of_session = app.add_flag("-e,--ephemeral", ephemeral, "Ephemeral node: deleted when the session ends");

@@ -56,7 +56,7 @@ class Register : public Command {
             app.add_option("--id", instance_.id, "Name of the instance's node (default: a random one)")
                 ->type_name("NAME"),
             app.add_option("--payload", instance_.payload, "Further data for consumers")->type_name("JSON"),
-            app.add_option("--acl", acl_text_, "ACL of the created nodes (default: world:anyone:cdrwa)")
+            app.add_option("--acl", acl_text_, "ACL of the created nodes (default: that of their parent)")
                 ->type_name("ACL"),
         };
         auto* check = app.add_option("--check", check_, "Health check for sh; registered only while it exits with 0")

@@ -1,6 +1,7 @@
 #include "ops/subtree/export_reader.hpp"
 
 #include "tests/catch.hpp"
+#include "wire/inherited_acl.hpp"
 
 #include <string>
 
@@ -26,7 +27,7 @@ TEST_CASE("the export of zabctl is read", "[export]") {
     REQUIRE(nodes);
     REQUIRE(nodes->size() == 3);
     CHECK(nodes->at(0).data == "top");
-    CHECK(nodes->at(0).acl == wire::AclList{{wire::kAllPermissions, {"world", "anyone"}}});
+    CHECK(nodes->at(0).acl == wire::parent_acl());
     CHECK(nodes->at(0).path_below("/") == "/");
     CHECK(nodes->at(0).path_below("/to") == "/to");
     CHECK(nodes->at(1).data == std::string("\xff\0", 2));
@@ -36,9 +37,9 @@ TEST_CASE("the export of zabctl is read", "[export]") {
     CHECK(nodes->at(2).path_below("/to") == "/to/a/b");
 }
 
-TEST_CASE("the empty ACL that earlier releases exported from Keeper is open", "[export]") {
+TEST_CASE("the empty ACL that earlier releases exported from Keeper names none", "[export]") {
     const auto node = read_export(R"({"path":"","acl":[]})").value().at(0);
-    CHECK(node.acl == wire::AclList{{wire::kAllPermissions, {"world", "anyone"}}});
+    CHECK(node.acl == wire::parent_acl());
     CHECK(node.lacks_acl);
 }
 
