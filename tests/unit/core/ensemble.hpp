@@ -119,6 +119,12 @@ public:
         running_ = false;
         run();
     }
+    /// The same with other options, and from an empty disk if it `loses_data`.
+    void restart(Number n, const std::function<void(Options&)>& adjust, bool loses_data = false) {
+        adjust(servers_.at(n)->next_options());
+        if (loses_data) servers_.at(n)->wipe();
+        restart(n);
+    }
     /// What this server was asked. The test answers.
     [[nodiscard]] const std::vector<CheckLine>& line_checks(Number n) { return line_checks_[n]; }
     [[nodiscard]] bool same_state() const {

@@ -65,7 +65,10 @@ public:
     [[nodiscard]] static Server recovered_from(const Server& other) { return Server(other, other.now_, {}); }
     /// Later, with its checkpoint, and with clients that are still connected.
     Server(const Server& other, Now now, Hooks hooks, const std::vector<ClientInherited>& taken = {})
-        : options_(other.options_), hooks_(std::move(hooks)), driver_(options_, other.recovered(), *this), now_(now) {
+        : options_(other.next_options_),
+          hooks_(std::move(hooks)),
+          driver_(options_, other.recovered(), *this),
+          now_(now) {
         log_ = other.log_durable();
         synced_ = log_.size();
         hard_state_ = other.hard_state_;
@@ -78,6 +81,18 @@ public:
     }
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
+
+    /// Those of a server that is recovered from this one.
+    [[nodiscard]] Options& next_options() { return next_options_; }
+    /// Such a server finds an empty disk.
+    void wipe() {
+        log_.clear();
+        synced_ = 0;
+        log_begin_ = {};
+        hard_state_ = {};
+        checkpoint_ = {};
+    }
+    [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
 
     // --- time and disk ---
     /// In steps, as the shell tells the time.
@@ -402,6 +417,7 @@ private:
 
     Outputs spare_outputs_;  // its memory is used again, as by the shell
     Options options_;
+    Options next_options_ = options_;
     Hooks hooks_;
     Driver driver_;
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
