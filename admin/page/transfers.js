@@ -37,7 +37,11 @@ function told(verb, { path, written, skipped, ephemerals, warnings = [] }) {
 /// Like the next two functions, resolves to the target's path, or undefined if the user cancelled.
 export function copyTree(path) {
     const { field, ready, element } = targetField(`${path}-copy`);
-    const hint = h('p.hint', 'The node and all below it are copied with their ACLs, except ephemeral nodes.');
+    const hint = h(
+        'p.hint',
+        'The node and all below it are copied with their ACLs, except ephemeral nodes. ',
+        'An open subtree gets the ACL of its new parent.',
+    );
     const behind = countersChoice();
     const body = () => ({ to: field.value, allow_counters_behind: behind.box.checked });
     return formDialog(`Copy ${path}`, h('div.stack', element, hint, behind.element), {

@@ -8,7 +8,6 @@ import { h } from './dom.js';
 import { bytes, childOf, count, nameOf, nodes, parentOf, treeAddress, visible } from './format.js';
 
 const LISTED = 10;
-const OPEN = [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }];
 
 /// Resolves to the new node's path, or undefined if the user cancelled.
 export function createChild(parent) {
@@ -21,7 +20,7 @@ export function createChild(parent) {
     const sequential = h('input', { type: 'checkbox', name: 'sequential' });
     const ttl = h('input', { type: 'number', min: 1, value: 3600000, name: 'ttl' });
     const data = h('textarea', { rows: 6, spellcheck: 'false', name: 'data' });
-    const acl = aclFields(OPEN);
+    const acl = aclFields([]);
     const ttl_field = h('label', { hidden: true }, 'Time to live, ms', ttl);
     mode.addEventListener('change', () => {
         ttl_field.hidden = mode.value !== 'ttl';
@@ -37,7 +36,12 @@ export function createChild(parent) {
             h('label.choice', sequential, 'sequential: the server appends a number'),
         ),
         h('label', 'Data', data),
-        h('details', h('summary', 'Access'), acl.element),
+        h(
+            'details',
+            h('summary', 'Access'),
+            h('p.hint', 'Without an entry, the node gets the ACL of its parent.'),
+            acl.element,
+        ),
     );
     return formDialog(`New node below ${parent}`, content, {
         button: 'Create',
@@ -46,10 +50,10 @@ export function createChild(parent) {
         act: async () => {
             const body = {
                 data: { format: 'text', value: data.value },
-                acl: acl.value,
                 mode: mode.value,
                 sequential: sequential.checked && mode.value !== 'container',
             };
+            if (acl.value.length > 0) body.acl = acl.value;
             if (mode.value === 'ttl') body.ttl_ms = Number(ttl.value);
             return (await post(treeAddress(childOf(parent, name.value)), body)).path;
         },

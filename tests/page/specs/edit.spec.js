@@ -153,6 +153,22 @@ test('a node is created, and deleted with all below it once its name is written 
     await expect(order('get', { path: '/edit/parent' })).rejects.toThrow('NoNode');
 });
 
+test('a new node gets the access control list of its parent', async ({ at }) => {
+    await order('set', { path: '/edit/protected', data: '' });
+    const page = await at('tree/edit/protected');
+    await press(page, 'Edit the access control list');
+    await page.getByRole('dialog').getByRole('checkbox', { name: 'write' }).uncheck();
+    await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+    const granted = page.getByRole('table', { name: 'Access control list' }).locator('.has');
+    await expect(granted).toHaveText(['c', 'd', 'r', 'a']);
+    await press(page, 'New child');
+    await page.getByLabel('Name', { exact: true }).fill('child');
+    await page.getByLabel('Data', { exact: true }).last().fill('inherits');
+    await press(page, 'Create');
+    await expect(data(page)).toContainText('inherits');
+    await expect(granted).toHaveText(['c', 'd', 'r', 'a']);
+});
+
 test('the access control list is edited under its version', async ({ at }) => {
     await order('set', { path: '/edit/acl', data: '' });
     const page = await at('tree/edit/acl');
