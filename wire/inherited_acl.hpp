@@ -15,8 +15,8 @@ namespace zabd::wire {
 
 [[nodiscard]] inline AclList parent_acl() { return {{kAllPermissions, {"digest", "parent"}}}; }
 [[nodiscard]] inline bool asks_for_parent_acl(const AclList& acl) {
-    return acl.size() == 1 && acl.front().id.id == std::string_view("parent") &&
-           acl.front().id.scheme == std::string_view("digest");
+    return acl.size() == 1 && acl.front().permissions == kAllPermissions &&
+           acl.front().id.id == std::string_view("parent") && acl.front().id.scheme == std::string_view("digest");
 }
 
 /// Whether a node below a parent with this ACL also gets the entry auth::cdrwa, if its creator has an identity.

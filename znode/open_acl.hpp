@@ -6,6 +6,7 @@
 #include "wire/jute.hpp"
 
 #include <string>
+#include <string_view>
 #include <type_traits>
 
 namespace zabd::znode {
@@ -15,18 +16,35 @@ namespace zabd::znode {
     return list;
 }
 
-/// As wire::decode(). True: the record's list is the open one, and `record.acl` is left as it was.
-template <class Record>
-[[nodiscard]] bool decode_but_open_acl(wire::Decoder& in, Record& record) {
+/// Reads past `bytes` if they come next.
+[[nodiscard]] inline bool skip_if_next(wire::Decoder& in, std::string_view bytes) {
+    if (!in.rest().starts_with(bytes)) return false;
+    in = wire::Decoder(in.rest().substr(bytes.size()));
+    return true;
+}
+
+[[nodiscard]] inline bool skip_open_acl(wire::Decoder& in) {
     static const std::string encoded = wire::encoded(open_list());
-    bool open = false;
+    return skip_if_next(in, encoded);
+}
+
+/// As wire::decode(). If `skip(in)` reads past the record's list and returns true, `record.acl` is left as it was.
+template <class Record>
+void decode_but_acl(wire::Decoder& in, Record& record, const auto& skip) {
     const auto decode_field = [&]<class Field>(Field& field) {
-        if (!std::is_same_v<Field, decltype(Record::acl)> || !in.rest().starts_with(encoded))
-            return wire::decode(in, field);
-        open = true;
-        in = wire::Decoder(in.rest().substr(encoded.size()));
+        if (!std::is_same_v<Field, decltype(Record::acl)> || !skip(in)) wire::decode(in, field);
     };
     Record::fields(record, [&](auto&... fields) { (decode_field(fields), ...); });
+}
+
+/// True: the record's list is the open one, and `record.acl` is left as it was.
+template <class Record>
+[[nodiscard]] bool decode_but_open_acl(wire::Decoder& in, Record& record) {
+    bool open = false;
+    decode_but_acl(in, record, [&](wire::Decoder& at_acl) {
+        open = skip_open_acl(at_acl);
+        return open;
+    });
     return open;
 }
 

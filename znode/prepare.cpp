@@ -174,7 +174,7 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
     HashedPath path(request.path);
     state_.tree.prefetch(path);
     AclList own_acl;  // empty: the open one, or not known yet
-    if (!creation.open && !(request.acl && wire::asks_for_parent_acl(*request.acl))) {
+    if (!creation.open && !creation.inherits) {
         auto normalized = normalized_acl(std::move(creation.node.acl), context_.identities, options_.acl_schemes);
         if (!normalized) return ErrorCode::kInvalidAcl;
         own_acl = std::move(*normalized);

@@ -1,6 +1,7 @@
 #include "znode/write_requests.hpp"
 
 #include "wire/czxid_conditions.hpp"
+#include "wire/inherited_acl.hpp"
 #include "znode/open_acl.hpp"
 
 #include <algorithm>
@@ -28,16 +29,28 @@ WriteRecord next_request(wire::Decoder& in) {
     return request;
 }
 
+bool skip_parent_acl(wire::Decoder& in) {
+    static const std::string encoded = wire::encoded(wire::parent_acl());
+    return skip_if_next(in, encoded);
+}
+
 WriteRecord next_creation(wire::Decoder& in) {
     WriteRecord request(std::in_place_type<Creation>);
     auto& creation = std::get<Creation>(request);
-    creation.open = decode_but_open_acl(in, creation.node);
+    decode_but_acl(in, creation.node, [&](wire::Decoder& at_acl) {
+        creation.open = skip_open_acl(at_acl);
+        creation.inherits = !creation.open && skip_parent_acl(at_acl);
+        return creation.open || creation.inherits;
+    });
     return request;
 }
 
 Creation next_ttl_creation(wire::Decoder& in) {
     auto record = next<wire::CreateTtlRequest>(in);
-    return {{record.path, record.data, std::move(record.acl), record.mode}, record.ttl_ms};
+    const bool inherits = record.acl && wire::asks_for_parent_acl(*record.acl);
+    return {.node = {record.path, record.data, std::move(record.acl), record.mode},
+            .ttl_ms = record.ttl_ms,
+            .inherits = inherits};
 }
 
 /// Decodes the next operation. Callers must check in.failed().
@@ -178,7 +191,8 @@ bool zookeeper_can_parse(OpCode op, std::string_view body) {
                if (!creation) return true;
                const auto mode = creation->node.mode;
                const bool needs_no_ttl = mode >= wire::CreateMode::kPersistent && mode <= wire::CreateMode::kContainer;
-               return (creation->open || creation->node.acl) && (needs_no_ttl || operation.op == OpCode::kCreateTtl);
+               return (creation->open || creation->inherits || creation->node.acl) &&
+                      (needs_no_ttl || operation.op == OpCode::kCreateTtl);
            });
 }
 

@@ -22,7 +22,8 @@ namespace zabd::znode {
 struct Creation {
     wire::CreateRequest node;
     std::int64_t ttl_ms = 0;
-    bool open = false;  // the ACL, in place of node.acl
+    bool open = false;      // the ACL, in place of node.acl
+    bool inherits = false;  // likewise: wire::parent_acl()
 };
 
 using WriteRecord = std::variant<Creation, wire::VersionedRequest, wire::SetDataRequest, wire::SetAclRequest,
