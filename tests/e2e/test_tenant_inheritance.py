@@ -1,4 +1,4 @@
-"""A write that names no ACL opens nothing: through zabctl and HTTP, and at servers that do not inherit ACLs themselves."""
+"""A write that names no ACL opens nothing: through zabctl and HTTP, also where the server does not inherit ACLs."""
 
 import json
 import os
@@ -10,6 +10,7 @@ import harness
 import releases
 import wire
 from admin import admin_server
+from admin_ensemble import AdminEnsemble
 from admin_tree import Tree, basic, digest
 from backups import session
 from http_sessions import LONG_SESSIONS, Owner
@@ -97,7 +98,8 @@ def test_a_named_acl_also_protects_created_parents_but_opens_none(server, ann):
     assert acls(server, "/app") == {"": CLOSED, "/a": CLOSED, "/a/b": [OPEN]}
 
 
-@pytest.mark.parametrize("job", (("lock", "/app/x/job"), ("register", "/app/x/job", "--port", 80)), ids=lambda job: job[0])
+@pytest.mark.parametrize("job", (("lock", "/app/x/job"), ("register", "/app/x/job", "--port", 80)),
+                         ids=lambda job: job[0])
 def test_the_nodes_of_a_job_inherit(server, ann, job):
     with subprocess.Popen([*ann.command, *map(str, job), "--", "cat"], stdin=subprocess.PIPE):
         eventually(lambda: ann.attempt("ls", "/app/x/job").returncode == 0 and ann.children("/app/x/job"))
@@ -111,7 +113,8 @@ def test_an_import_gives_lines_without_an_acl_that_of_their_parent(server, ann):
     expected = {"": CLOSED, "/b": CLOSED, "/b/own": [OF_ANN], "/b/own/x": [OF_ANN], "/b/keeper": CLOSED,
                 "/b/public": [OPEN]}
     assert acls(server, "/app/a") == expected
-    ann("import", "/app/a/b", "--existing", "overwrite", text=lines({"path": "", "data": "x"}, {"path": "/own", "data": "x"}))
+    ann("import", "/app/a/b", "--existing", "overwrite",
+        text=lines({"path": "", "data": "x"}, {"path": "/own", "data": "x"}))
     assert acls(server, "/app/a") == expected
 
 
@@ -175,8 +178,8 @@ def test_a_caller_without_an_identity_creates_where_everybody_may(server, ann):
 
 @pytest.mark.usefixtures("only_zabd")
 def test_an_offline_import_opens_neither_parents_nor_lines_without_an_acl(tmp_path):
-    (tmp_path / "export").write_text(lines({"path": "", "acl": CLOSED}, {"path": "/a"}, {"path": "/public", "acl": [OPEN]},
-                                           {"path": "/a/b"}, {"path": "/public/c"}))
+    (tmp_path / "export").write_text(lines({"path": "", "acl": CLOSED}, {"path": "/a"},
+                                           {"path": "/public", "acl": [OPEN]}, {"path": "/a/b"}, {"path": "/public/c"}))
     imported = harness.zabd(tmp_path / "server", config=CONFIG)
     harness.run(harness.zabd_binary(), "import", "--tree", tmp_path / "export", "--path", "/teams/app", "--to",
                 imported.data_dir)
@@ -209,6 +212,24 @@ def test_writes_over_http_inherit(endpoint):
     assert len(found) == 12 and all(acl == CLOSED for acl in found.values()), found
     ann = Zabctl(endpoint, ANN)
     assert [ann.acl(path) for path in ann.children("/app/locks/job")] == [CLOSED] * 2
+
+
+@pytest.mark.parametrize("release", [releases.previous()])
+def test_a_member_inherits_whichever_release_leads(tmp_path, only_zabd, release):
+    ensemble = AdminEnsemble(tmp_path, config={**CONFIG, "zabd.admin.operators": digest(ANN)})
+    ensemble[2].use_program(releases.program_of(release))
+    with ensemble:
+        ensemble.await_all_in()
+        Zabctl(ensemble[1], ANN)("create", "/app", "", ",".join(CLOSED))
+        tree, created = Tree(ensemble.admin(1), basic(ANN)), [""]
+        for leader in (3, 2, 3):
+            while (now := ensemble.await_all_in()) != leader:
+                ensemble.stop(now)
+                ensemble.await_leader(other_than=now)
+                ensemble.launch(now)
+            created.append(f"/{len(created)}")
+            assert tree.create("/app" + created[-1]).status == 201
+        assert acls(ensemble[1], "/app") == dict.fromkeys(created, CLOSED)
 
 
 # --- tenants ---
