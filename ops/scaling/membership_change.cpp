@@ -247,7 +247,7 @@ asio::awaitable<std::optional<Zxid>> apply_step(const Step& step, Zxid version, 
             throw PreconditionFailed(
                 "the leader refuses the line, and its log says why. The server must be able to open its ports, "
                 "and have a certificate for its host. The first line with a secure port needs all members "
-                "connected and upgraded");
+                "connected and upgraded. While there are tenants, the server must run zabd 0.7 or later");
         if (client::may_have_been_applied(error)) {
             const auto members = co_await read_members(session);
             if (members.lines.servers == step.after.lines.servers) co_return members.version();

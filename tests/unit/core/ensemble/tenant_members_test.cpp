@@ -101,7 +101,7 @@ TEST_CASE("a member that was never there blocks the first tenant, but not the fo
     if (!founds) CHECK(test.add(1) == wire::ErrorCode::kBadArguments);
 }
 
-TEST_CASE("an old member gets no data while there are tenants, and joins after the last one",
+TEST_CASE("Z-98: an old member gets no data while there are tenants, and joins after the last one",
           "[core][tenant_members]") {
     const auto old = GENERATE(1, 3);
     const bool missed_it = GENERATE(false, true);
