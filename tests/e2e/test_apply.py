@@ -300,7 +300,8 @@ def test_among_many_files_a_concurrent_edit_is_reported_afterwards(ask, zk, serv
 
 @pytest.mark.parametrize("arrives", [False, True])
 def test_after_a_lost_connection_it_can_be_run_again(ask, zk, server, base, tmp_path, arrives):
-    call = ("apply", write(tmp_path, {"a": b"1"}), base)
+    # Without an ACL, the first multi to ZooKeeper would be a trial without an effect.
+    call = ("apply", write(tmp_path, {"a": b"1"}), base, "--acl", "world:anyone:cdrwa")
     with LossyRelay(server, Op.MULTI, arrives=arrives) as relay:
         assert "run it again" in ask(*call, server=relay.address, code=CANNOT_CONNECT).err
     assert ask("--json", *call).json["created"] == (0 if arrives else 1) and nodes(zk, base) == {"a": b"1"}

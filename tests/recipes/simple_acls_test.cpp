@@ -9,12 +9,13 @@ namespace {
 const Acl kCreator{31, "auth", ""};
 const Acl kReaders{1, "world", "anyone"};
 
-/// Such as "ann:31 anyone:1".
+/// Such as "ann:31 anyone:1". ZooKeeper repeats the last entry if "auth" stands for it too, which is left out.
 std::string acl_at(Client& client, const std::string& path) {
     std::string text;
-    for (const auto& entry : client.get_acl(path))
-        text += (text.empty() ? "" : " ") + entry.id.substr(0, entry.id.find(':')) + ":" +
-                std::to_string(entry.permissions);
+    for (const auto& entry : client.get_acl(path)) {
+        const auto word = entry.id.substr(0, entry.id.find(':')) + ":" + std::to_string(entry.permissions);
+        if (!text.ends_with(" " + word)) text += (text.empty() ? "" : " ") + word;
+    }
     return text;
 }
 
