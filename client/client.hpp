@@ -175,8 +175,8 @@ public:
                                                std::string data = {}, const CreateOptions& options = {},
                                                std::optional<CreateMode> twin_mode = {}) const;
     /// Creates the missing ancestors of a node that is to get the ACL of `options`. They have no data, and the mode of
-    /// `options`: kPersistent or kContainer. The nodes of the chroot are always persistent. They get that ACL too, unless
-    /// it lets everybody create children, or this client none. Then they are created as if the call had named none.
+    /// `options`: kPersistent or kContainer. The nodes of the chroot are always persistent. They get that ACL, unless
+    /// it would shut this client out or open a protected subtree. Then they are created as if the call had named none.
     [[nodiscard]] boost::asio::awaitable<void> ensure_parent(std::string_view path,
                                                              const CreateOptions& options = {}) const;
     /// The same, and creates the node too. If there is an ACL or a default one, the node gets it in any case. Existing

@@ -280,8 +280,8 @@ public:
     /// Returns the path, with the number of a sequential node. An empty `acl` means Options::default_acl.
     std::string create(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                        const std::vector<Acl>& acl = {});
-    /// The same, but first creates missing ancestors: persistent and without data. They get `acl` too, unless it lets
-    /// everybody create children, or this client none. Then they are created as if the call had named no ACL.
+    /// The same, but first creates missing ancestors: persistent and without data. They get `acl` too, unless it would
+    /// shut this client out or open a protected subtree. Then they are created as if the call had named no ACL.
     std::string create_with_parents(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                                     const std::vector<Acl>& acl = {});
     /// Creates the node and its ancestors, as far as they are missing.
