@@ -11,8 +11,6 @@
 namespace zabd::core {
 namespace {
 
-constexpr std::size_t kBuiltInNodes = 4;
-
 std::string creation_of_records(const std::vector<std::string>& names) {
     std::string multi;
     const auto create = [&](std::string_view path, std::string_view data) {
@@ -26,12 +24,8 @@ std::string creation_of_records(const std::vector<std::string>& names) {
 
 }  // namespace
 
-bool awaits_first_tenants(const Options& options, const znode::Tree& tree) {
-    return !options.first_tenants.empty() && tree.node_count() == kBuiltInNodes;
-}
-
 void FirstTenants::begin_serving(Outputs& out) {
-    due_ = role_.leads() && awaits_first_tenants(core_.options, core_.machine().state().tree);
+    due_ = role_.leads() && core_.pipeline.awaits_first_tenants();
     propose_if_due(out);
 }
 

@@ -10,9 +10,6 @@
 
 namespace zabd::core {
 
-/// The ensemble is new, and its leader is to close it.
-[[nodiscard]] bool awaits_first_tenants(const Options& options, const znode::Tree& tree);
-
 class FirstTenants {
 public:
     /// The references outlive this.

@@ -1,7 +1,6 @@
 #include "core/pipeline.hpp"
 
 #include "base/assert.hpp"
-#include "core/first_tenants.hpp"
 #include "core/tenant_txns.hpp"
 #include "wire/txns.hpp"
 #include "zab/history.hpp"
@@ -72,7 +71,12 @@ void Pipeline::submit(const Requester& requester, const Proposer::Operation& ope
 std::string Pipeline::why_no_tenants() const {
     // While there are tenants, only members that enforce them serve.
     if (!machine_.state().tenants.empty() || !options_.zab.enforces_tenants) return {};
-    return zab_.why_no_tenants(!awaits_first_tenants(options_, machine_.state().tree));
+    return zab_.why_no_tenants(!awaits_first_tenants());
+}
+
+bool Pipeline::awaits_first_tenants() const {
+    constexpr std::size_t kBuiltInNodes = 4;
+    return !options_.first_tenants.empty() && machine_.state().tree.node_count() == kBuiltInNodes;
 }
 
 void Pipeline::report_tenants(bool begins, Outputs& out) {

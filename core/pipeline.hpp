@@ -158,6 +158,8 @@ public:
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return proposer_.may_reconfig(requester); }
     /// Why the first tenant cannot be added, with the remedy. Empty: every member would enforce it.
     [[nodiscard]] std::string why_no_tenants() const;
+    /// The ensemble is new, and its leader is to close it (first_tenants.hpp).
+    [[nodiscard]] bool awaits_first_tenants() const;
     /// Lets zab know whether there are tenants, if that is news. Call it in each batch while clients are served, and with
     /// `begins` when that begins.
     void report_tenants(bool begins, Outputs& out);

@@ -2,7 +2,6 @@
 
 #include "server/monitor/four_letter_words.hpp"
 #include "server/system/process.hpp"
-#include "znode/tenants.hpp"
 
 #include <algorithm>
 #include <chrono>
