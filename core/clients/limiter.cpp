@@ -85,7 +85,8 @@ void Limiter::set_rules(znode::LimitRules rules, znode::LimitRules of_records) {
             counts_bytes_ = counts_bytes_ || rule.bytes;
             if (rule.of != znode::LimitRule::Of::kSubtree) continue;
             auto& account = accounts_.try_emplace({name, {}}, Account{&named}).first->second;
-            if (source == &rules_) subtrees_.push_back(&account);
+            account.of_record = source == &of_records_;
+            if (!account.of_record) subtrees_.push_back(&account);
             if (rule.watches) with_watches.insert(rule.tenant);
         }
     watches_.count_in(with_watches);
@@ -145,8 +146,13 @@ void Limiter::count_session(Membership& membership) {
 }
 
 Limiter::Membership& Limiter::join(const Client& client) {
+    const auto known = memberships_.find(client.id);
+    const bool is_current = known != memberships_.end() && known->second.identities == client.identities.size();
+    return is_current ? known->second : join_anew(client);
+}
+
+Limiter::Membership& Limiter::join_anew(const Client& client) {
     ZABD_ASSERT(any());
-    if (auto& known = memberships_[client.id]; known.identities == client.identities.size()) return known;
     const bool super = std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0;
     if (super) leave(client.id);
     auto& membership = memberships_[client.id];
@@ -161,10 +167,13 @@ Limiter::Membership& Limiter::join(const Client& client) {
     membership.subtrees.clear();
     znode::Permissions permissions(client.identities);
     for (const auto* tenant : core_.machine().state().tenants.admitting(client.identities)) {
-        if (const auto subtree = accounts_.find({subtree_rule_name(*tenant), {}}); subtree != accounts_.end())
+        const bool writes = (znode::granted(*tenant, permissions) & wire::kWrite) != 0;
+        if (const auto subtree = accounts_.find({subtree_rule_name(*tenant), {}}); subtree != accounts_.end()) {
             membership.subtrees.push_back(&subtree->second);
+            if (writes && !membership.home) membership.home = &subtree->second;
+        }
         const auto* named = tenant->limits.sessions ? rule_named(sessions_rule_name(*tenant)) : nullptr;
-        if (named && (znode::granted(*tenant, permissions) & wire::kWrite) != 0)
+        if (named && writes)
             join_account(client, membership, accounts_.try_emplace({named->first, {}}, Account{named}).first->second);
     }
     return membership;
@@ -202,17 +211,20 @@ void Limiter::leave(ConnectionId connection) {
 
 bool Limiter::all_accounts(const Membership& membership, auto&& visit) {
     if (membership.super) return true;
-    for (const auto* accounts : {&membership.accounts, &membership.subtrees, &std::as_const(subtrees_)})
-        for (auto* account : *accounts)
-            if (!visit(*account)) return false;
-    return true;
+    const auto holds = [&](Account* account) { return visit(*account); };
+    return std::ranges::all_of(membership.accounts, holds) && std::ranges::all_of(membership.subtrees, holds) &&
+           std::ranges::all_of(subtrees_, holds);
 }
 
 bool Limiter::covers(const Account& account, const Client& client, std::string_view path) const {
     if (!account.is_subtree()) return true;
+    if (path.empty() || !znode::is_at_or_below(path, account.limits().tenant)) return false;
+    return account.of_record || is_admitted(client, path);  // only the clients that it admits have a record's
+}
+
+bool Limiter::is_admitted(const Client& client, std::string_view path) const {
     znode::Permissions permissions(client.identities);
-    return !path.empty() && znode::is_at_or_below(path, account.limits().tenant) &&
-           client.is_admitted(core_.machine().state().tenants, path, permissions);
+    return client.is_admitted(core_.machine().state().tenants, path, permissions);
 }
 
 // --- rates -----------------------------------------------------------------------------------------------------------
@@ -223,6 +235,7 @@ Instant Limiter::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t 
     const auto start = std::max(used_until_ns, in_ns(now) - kSecondNs);
     const auto takes = static_cast<std::int64_t>(std::min(amount, kAmountMax) * kSecondNs / per_second);
     used_until_ns = std::min(start + takes, in_ns(now) + kDebtMaxNs);
+    if (start <= in_ns(now)) return now;
     return Instant(std::chrono::ceil<Millis>(std::chrono::nanoseconds(start)));
 }
 
@@ -234,7 +247,7 @@ bool Limiter::admits_request(const Client& client, const Request& request, std::
     const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
     if (!membership.passes_at) membership.passes_at = charge(client, membership, request, answer_bytes, out);
     if (now >= *membership.passes_at || overdue) {
-        skip_throttle(client.id);
+        stop_waiting(client.id, membership);
         return true;
     }
     if (now >= membership.wakes_at) {
@@ -248,15 +261,18 @@ bool Limiter::would_delay(const Client& client, const Request& request, Outputs&
     return charge(client, join(client), request, std::nullopt, out) > core_.now.monotonic;
 }
 
-void Limiter::skip_throttle(ConnectionId connection) {
-    auto& membership = memberships_[connection];
-    sleepers_.erase({std::exchange(membership.wakes_at, Instant{}), connection});
+void Limiter::skip_throttle(ConnectionId connection) { stop_waiting(connection, memberships_[connection]); }
+
+void Limiter::stop_waiting(ConnectionId connection, Membership& membership) {
+    if (!sleepers_.empty()) sleepers_.erase({membership.wakes_at, connection});
+    membership.wakes_at = {};
     membership.passes_at.reset();
 }
 
 Instant Limiter::charge(const Client& client, const Membership& membership, const Request& request,
                         std::optional<std::size_t> answer_bytes, Outputs& out) {
     const auto now = core_.now.monotonic;
+    if (membership.accounts.empty() && membership.subtrees.empty() && subtrees_.empty()) return now;
     const auto operations = operations_of(request.header.op, request.body);
     auto passes_at = now;
     const auto reserve = [&](const Account& account, Limit limit, Rate& rate, auto per_second, std::uint64_t amount) {
@@ -266,7 +282,9 @@ Instant Limiter::charge(const Client& client, const Membership& membership, cons
     };
     all_accounts(membership, [&](Account& account) {
         const auto& limits = account.limits();
-        const auto inside = [&](const Operation& one) { return covers(account, client, one.path); };
+        const auto inside = [&](const Operation& one) {
+            return covers(account, client, one.path) || (&account == membership.home && !is_admitted(client, one.path));
+        };
         const auto count = account.is_subtree() ? static_cast<std::size_t>(std::ranges::count_if(operations, inside))
                                                 : std::max<std::size_t>(operations.size(), 1);
         if (count == 0) return true;

@@ -11,7 +11,8 @@
 //           - At the limit, a request for one more watch or ephemeral fails. A new rule removes no existing ones.
 //           - A session is checked at its first request after authentication, because only then is its tenant known. A
 //             session that reconnects is always let in: the loss of a member must not cost sessions.
-//           - A request that a tenant does not admit uses up no limit of a subtree.
+//           - A request that a tenant does not admit uses up no limit of a subtree there. It counts against the rates of
+//             the caller's own tenant, so that a client with a wrong path cannot flood.
 //           - Super users have no limits, so that an operator can always change the rules.
 // Bounds    Without rules, a request costs only any(). A tenant's watches and ephemerals are added up over its connections
 //           only when an upper bound has reached the limit.
@@ -100,6 +101,7 @@ private:
         std::uint64_t watches_bound = 0;  // the members have no more than these
         std::uint64_t ephemerals_bound = 0;
         std::uint64_t ephemerals_in_flight = 0;
+        bool of_record = false;
 
         [[nodiscard]] const znode::LimitRule& limits() const { return rule->second; }
         [[nodiscard]] bool is_subtree() const { return limits().of == znode::LimitRule::Of::kSubtree; }
@@ -109,6 +111,7 @@ private:
         bool super = false;
         std::vector<Account*> accounts;
         std::vector<Account*> subtrees;  // of the tenants that admit it
+        Account* home = nullptr;         // the first of these in which it may write
         bool is_new = false;             // its connection has asked for a new session
         bool counted = false;
         std::optional<Instant> passes_at;  // its next request is charged already, and waits until then
@@ -128,6 +131,8 @@ private:
     void forget_idle_accounts();
     /// The result is valid until another client joins or leaves.
     Membership& join(const Client& client);
+    [[gnu::noinline]] Membership& join_anew(const Client& client);
+    void stop_waiting(ConnectionId connection, Membership& membership);
     [[nodiscard]] bool count_new_session(const Client& client, Outputs& out);
     [[nodiscard]] bool charge_ephemerals(const Client& client, const Request& request, Outputs& out);
     void release_ephemerals(const Client& client, Xid xid);
@@ -139,6 +144,7 @@ private:
     bool all_accounts(const Membership& membership, auto&& visit);
     /// Whether the account counts the client's operations at this path.
     [[nodiscard]] bool covers(const Account& account, const Client& client, std::string_view path) const;
+    [[nodiscard]] bool is_admitted(const Client& client, std::string_view path) const;
     [[nodiscard]] std::uint64_t watches_of(Account& account) const;
     [[nodiscard]] std::uint64_t ephemerals_of(Account& account, std::uint64_t more) const;
 

@@ -283,6 +283,16 @@ TEST_CASE("Z-97: neither a multi nor a pipeline of writes passes a hard quota", 
     for (const auto& [request, error] : pipeline) CHECK(teams.server.next(teams.owner).header.error == error);
 }
 
+TEST_CASE("a quota counts a subtree whose top was deleted and created again", "[core][tenants]") {
+    Teams teams(default_options(), shop_with("quota-nodes=2"));
+    teams.create_top();
+    teams.must(teams.owner, creation("/teams/shop/a"));
+    for (const auto* path : {"/teams/shop/a", "/teams/shop"}) teams.must(teams.owner, deletion(path));
+    for (const auto* path : {"/other", "/other/a", "/teams/shop", "/teams/shop/b"})
+        teams.must(teams.owner, creation(path));
+    CHECK(teams.error(teams.owner, creation("/teams/shop/c")) == ErrorCode::kQuotaExceeded);
+}
+
 TEST_CASE("a tenant above its quota may shrink, and an operator may exceed it", "[core][tenants]") {
     Teams teams(default_options(), shop_with("quota-bytes=10"));
     teams.create_top();
@@ -319,6 +329,18 @@ TEST_CASE("only callers that a tenant admits use up its limits", "[core][tenants
     for (int n = 0; n < 20; ++n) teams.send(teams.reader, reading("/teams/shop"));
     CHECK(teams.server.pending(teams.reader) == 7);
     teams.must(teams.owner, reading("/teams"));
+}
+
+TEST_CASE("requests that another tenant refuses count against the rate of the caller's own", "[core][tenants]") {
+    Teams teams(default_options(), shop_with("requests=10"));
+    for (int n = 0; n < 30; ++n) {
+        teams.send(teams.reader, reading("/mail"));
+        teams.send(teams.owner, reading("/outside"));
+        teams.send(teams.writer, reading("/mail"));
+    }
+    CHECK(teams.server.pending(teams.reader) == 30);
+    CHECK(teams.server.pending(teams.owner) == 30);
+    CHECK(teams.server.pending(teams.writer) == 11);
 }
 
 TEST_CASE("a tenant's limit of sessions counts its writers", "[core][tenants]") {
