@@ -11,12 +11,25 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <filesystem>
 #include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 
 namespace zabd::server {
+namespace {
+
+/// Such a directory is no share that is away, because a mount point would exist. The server will create it.
+bool is_missing_beside_data(const config::Config& config) {
+    namespace fs = std::filesystem;
+    const auto& archive = config.backup.archive_directory;
+    std::error_code error;
+    return fs::symlink_status(archive, error).type() == fs::file_type::not_found &&
+           fs::equivalent(archive.parent_path(), config.data_dir.parent_path(), error);
+}
+
+}  // namespace
 
 backup::StartingServer starting_server(const config::Config& config, const HardState& state, Zxid last) {
     backup::StartingServer server{zab::lineage_of(state, last).id, last, votes_alone(config, state.members)};
@@ -47,6 +60,7 @@ struct ArchiveLookout::Reader {
     }
 
     [[nodiscard]] Result<zab::ArchiveRead> attempt() const {
+        if (!is_bucket && server.last == Zxid{} && is_missing_beside_data(config)) return zab::ArchiveRead{};
         const auto store = is_bucket ? open_bucket(config, stopping) : open_own_archive(config, stopping);
         auto listed = ZABD_TRY(store->list());
         const auto files = backup::Listing::of(std::move(listed)).files;

@@ -166,6 +166,14 @@ def test_production_outlives_a_restore_that_nobody_called_a_drill(tmp_path):
 
 
 def test_a_first_start_does_without_its_archive(tmp_path):
-    with harness.zabd(tmp_path, {"zabd.archive.directory": tmp_path / "not-mounted"}) as server:
+    (tmp_path / "not-mounted").mkdir()
+    with harness.zabd(tmp_path, {"zabd.archive.directory": tmp_path / "not-mounted" / "archive"}) as server:
         create(server, "/a")
-        assert "not-mounted: could not be read" in server.log_text()
+        assert "not-mounted/archive: could not be read" in server.log_text()
+
+
+def test_a_first_start_grants_locks_before_it_has_created_the_archive_beside_its_data(tmp_path):
+    with harness.zabd(tmp_path, {"zabd.archive.directory": tmp_path / "archive"}) as server:
+        assert server.data_dir.parent == tmp_path
+        zabctl(server, "lock", "/job", "--", "true")
+        assert "could not be read" not in server.log_text()
