@@ -60,6 +60,7 @@ Proposals::Proposal Proposer::prepare_write(const Requester& requester, const Wr
     context.growth_bytes_max = memory_budget_.left(state_bytes);
     context.memory_exhausted = state_bytes >= memory_budget_.capacity();
     context.mixed = next.mixed;
+    context.gate = requester.gate;
     if (next.mixed) context.txn_bytes_max = options_.zab.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
     if (prepared.refused)

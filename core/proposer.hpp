@@ -36,6 +36,7 @@ struct Requester {
     Xid xid = 0;
     znode::Identities identities{};
     WallTime time{};
+    znode::TenantGate* gate = nullptr;  // of a client of this server
 
     [[nodiscard]] std::string address() const {
         const auto found = std::ranges::find(identities, "ip", &wire::Id::scheme);

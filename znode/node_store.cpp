@@ -3,59 +3,10 @@
 #include "base/assert.hpp"
 #include "znode/owner.hpp"
 
-#include <cstring>
 #include <memory>
 #include <utility>
 
 namespace zabd::znode {
-
-namespace {
-
-__extension__ typedef unsigned __int128 Product;
-
-/// The 128-bit product folded to 64 bits. The factors are mixed in, so that a zero factor does not erase the other.
-std::uint64_t mix(std::uint64_t a, std::uint64_t b) {
-    const Product product = static_cast<Product>(a) * b;
-    return a ^ b ^ static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
-}
-
-template <class Word>
-std::uint64_t load(const char* bytes) {
-    Word word;
-    std::memcpy(&word, bytes, sizeof word);
-    return word;
-}
-
-struct Words {
-    std::uint64_t first = 0;
-    std::uint64_t second = 0;
-};
-
-/// All of up to 16 bytes. The two words may overlap, which is harmless because the length is hashed too.
-Words load_last(const char* bytes, std::size_t count) {
-    if (count >= 8) return {load<std::uint64_t>(bytes), load<std::uint64_t>(bytes + count - 8)};
-    if (count >= 4) return {load<std::uint32_t>(bytes), load<std::uint32_t>(bytes + count - 4)};
-    Words words;
-    for (; count > 0; --count) words.first = words.first << 8 | static_cast<unsigned char>(*bytes++);
-    return words;
-}
-
-// Fractional digits of pi: arbitrary, and nobody could have chosen them to make paths collide.
-constexpr std::uint64_t kKeyA = 0x243f6a8885a308d3;
-constexpr std::uint64_t kKeyB = 0x13198a2e03707345;
-
-}  // namespace
-
-std::uint32_t hash_of_path(std::string_view path) {
-    std::uint64_t state = kKeyA ^ path.size();
-    for (; path.size() > 16; path.remove_prefix(16)) {
-        const auto [first, second] = load_last(path.data(), 16);
-        state = mix(state ^ first, kKeyB ^ second) + kKeyA;
-    }
-    const auto [first, second] = load_last(path.data(), path.size());
-    state = mix(state ^ first, kKeyB ^ second);
-    return static_cast<std::uint32_t>(mix(state ^ kKeyA, kKeyB));
-}
 
 Slot NodeStore::find(const HashedPath& path) const {
     const auto inner = path.path == kRootPath ? std::string_view() : path.path;

@@ -4,13 +4,14 @@
 // - Free slots are reused first, so a tree that shrinks and grows does not need more and more memory. Only
 //   compaction.hpp gives slots back, and moves nodes for that.
 // - Paths are not stored. A node with the right hash is verified by comparing names up to the root, so a hash collision
-//   only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
+//   only costs time.
 // - A node with many descendants has running sums of them. Any other has only their number, and a query walks them. So
 //   the sums take next to no memory.
 #pragma once
 
 #include "znode/node.hpp"
 #include "znode/path.hpp"
+#include "znode/path_hash.hpp"
 #include "znode/path_index.hpp"
 #include "znode/stable_array.hpp"
 
@@ -24,13 +25,11 @@
 
 namespace zabd::znode {
 
-/// The root's path is "" here.
-[[nodiscard]] std::uint32_t hash_of_path(std::string_view path);
-
 /// A whole path and its hash. Create it once if you look up the path more than once.
 struct HashedPath {
     template <std::convertible_to<std::string_view> Text>
-    HashedPath(const Text& text) : path(text), hash(hash_of_path(path == kRootPath ? std::string_view() : path)) {}
+    [[gnu::always_inline]] HashedPath(const Text& text)
+        : path(text), hash(hash_of_path(path == kRootPath ? std::string_view() : path)) {}
 
     std::string_view path;
     std::uint32_t hash;

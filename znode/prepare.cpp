@@ -91,7 +91,8 @@ public:
         return noting_refusal(error, operation);
     }
     ErrorCode noting_refusal(ErrorCode error, const RequestedOperation& operation) {
-        if (error != ErrorCode::kNoAuth || prepared_.refused) return error;
+        if (error != ErrorCode::kNoAuth || prepared_.refused) [[likely]]
+            return error;
         prepared_.limit.reset();
         prepared_.refused = permission_for(operation.op);
         prepared_.path = requested_path(operation);
@@ -99,7 +100,12 @@ public:
     }
     /// Asks the tenants. Each operation does so before it looks at the tree.
     [[nodiscard]] bool admits(std::int32_t permission, std::string_view path) {
-        standing_ = gate_.at(state_.tenants, path, permissions_);
+        const bool same =
+            standing_.place == Standing::Place::kSubtree && is_at_or_below(path, standing_.tenant->subtree);
+        const auto& tenants = state_.tenants;
+        if (!same)
+            standing_ = context_.gate && !tenants.empty() ? context_.gate->at(tenants, path, permissions_)
+                                                          : tenants.standing_at(path, permissions_);
         return standing_.allows(permission);
     }
     [[nodiscard]] bool admits_all_below(std::int32_t permission, std::string_view path);
@@ -129,18 +135,23 @@ private:
         return version_matches(version_wanted, version) && condition_.holds(node.czxid, node.aversion);
     }
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
-    /// False: the caller may not create a node below this parent. `acl` is the one that it has named, if any.
-    [[nodiscard]] bool choose_acl(const Creation& creation, const PendingNode& parent, AclList& acl);
-    [[nodiscard]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
-    [[nodiscard]] bool opens_subtree(std::string_view path, const PendingNode& record);
-    [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
+    /// For a node that names no ACL, or that the parent's ACL does not permit. False: the caller may not create it.
+    [[nodiscard, gnu::noinline]] bool choose_acl(const Creation& creation, const PendingNode& parent, bool permitted,
+                                                 AclList& acl);
+    [[nodiscard, gnu::cold]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
+    [[nodiscard, gnu::cold]] bool opens_subtree(std::string_view path, const PendingNode& record);
+    [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta) {
+        const bool may_have_quota = !state_.quotas.empty() || standing_.tenant;
+        return may_have_quota && exceeds_quota(path, delta);
+    }
+    [[nodiscard]] bool exceeds_quota(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool over_tenant_quota(QuotaDelta delta) const;
     /// The operation has succeeded.
     void count_usage(std::string_view path, QuotaDelta delta) {
         if (standing_.place == Standing::Place::kRecords) prepared_.changes_tenants = true;
         if (!state_.tenants.empty()) add_usage(path, delta);
     }
-    void add_usage(std::string_view path, QuotaDelta delta);
+    [[gnu::noinline]] void add_usage(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
     /// False: this growth would exceed the memory budget.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
@@ -154,7 +165,6 @@ private:
     const WriteContext& context_;
     NodeCondition condition_;  // this and the next of the operation that is being checked
     Standing standing_;
-    TenantGate gate_;
     TenantChanges tenant_changes_;
     Prepared prepared_;
     Permissions permissions_{context_.identities};
@@ -184,7 +194,10 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
     if (!admits(wire::kCreate, is_sequential ? parent_at.path : request.path)) return ErrorCode::kNoAuth;
     auto parent = overlay_.find(parent_at);
     if (!parent) return ErrorCode::kNoNode;
-    if (!choose_acl(creation, *parent, own_acl) || !may_change(request.path)) return ErrorCode::kNoAuth;
+    const bool permitted = may(wire::kCreate, *parent);
+    if ((!permitted || creation.inherits) && !choose_acl(creation, *parent, permitted, own_acl))
+        return ErrorCode::kNoAuth;
+    if (!may_change(request.path)) return ErrorCode::kNoAuth;
     const bool is_open = own_acl.empty() || open(own_acl);
     const auto& acl = is_open ? open_list() : own_acl;
     std::string numbered;
@@ -226,10 +239,8 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
 }
 
 /// A node above a tenant's subtree, which only the tenant lets the caller create, is as closed as its parent.
-bool OperationPreparer::choose_acl(const Creation& creation, const PendingNode& parent, AclList& acl) {
+bool OperationPreparer::choose_acl(const Creation& creation, const PendingNode& parent, bool permitted, AclList& acl) {
     const auto& request = creation.node;
-    const bool permitted = may(wire::kCreate, parent);
-    if (permitted && (creation.open || !acl.empty())) return true;
     const bool is_top = standing_.place == Standing::Place::kSubtree && request.path.size() == standing_.top_size;
     if (!permitted) {
         const bool stays =
@@ -397,14 +408,15 @@ bool OperationPreparer::opens_subtree(std::string_view path, const PendingNode& 
 
 /// Without tenants, this is ZooKeeper's check: it ignores the proposals in flight, also refuses a write that frees too
 /// little, and takes a hard quota for a soft one unless it is enforced.
-bool OperationPreparer::over_quota(std::string_view path, QuotaDelta delta) {
+bool OperationPreparer::exceeds_quota(std::string_view path, QuotaDelta delta) {
     const bool strict = !state_.tenants.empty();
     if (strict && delta.count == 0 && delta.bytes <= 0) return false;
-    const auto quota = strict ? state_.quotas.covering(path) : std::nullopt;
-    const auto in_flight = quota ? overlay_.usage_in_flight(*quota) : QuotaDelta{};
-    const auto excess = strict && over_tenant_quota(delta)
-                            ? QuotaExcess::kHard
-                            : quota_excess(state_.tree, state_.quotas, path, delta, in_flight);
+    auto excess = over_tenant_quota(delta) ? QuotaExcess::kHard : QuotaExcess::kNone;
+    if (excess == QuotaExcess::kNone && !state_.quotas.empty()) {
+        const auto quota = strict ? state_.quotas.covering(path) : std::nullopt;
+        excess = quota_excess(state_.tree, state_.quotas, path, delta,
+                              quota ? overlay_.usage_in_flight(*quota) : QuotaDelta{});
+    }
     const bool refused = excess == QuotaExcess::kHard && (strict || options_.enforce_quota);
     if (excess != QuotaExcess::kNone) hit(refused ? Limit::kHardQuota : Limit::kSoftQuota, path);
     return refused;
@@ -413,7 +425,7 @@ bool OperationPreparer::over_quota(std::string_view path, QuotaDelta delta) {
 bool OperationPreparer::over_tenant_quota(QuotaDelta delta) const {
     if (standing_.place != Standing::Place::kSubtree || standing_.tenant->quota == TenantQuota{}) return false;
     const auto& tenant = *standing_.tenant;
-    const auto stored = state_.tree.sums_at(tenant.subtree);
+    const auto stored = Tenants::usage_of(tenant, state_.tree);
     const auto in_flight = overlay_.usage_in_flight(tenant.name);
     const auto exceeds = [](std::optional<std::uint64_t> max, std::uint64_t used, std::int64_t before,
                             std::int64_t more) {
@@ -428,6 +440,7 @@ void OperationPreparer::add_usage(std::string_view path, QuotaDelta delta) {
     if (delta == QuotaDelta{}) return;
     if (standing_.place == Standing::Place::kSubtree && standing_.tenant->quota != TenantQuota{})
         overlay_.add_usage(standing_.tenant->name, delta);
+    if (state_.quotas.empty()) return;
     if (const auto quota = state_.quotas.covering(path)) overlay_.add_usage(*quota, delta);
 }
 

@@ -52,7 +52,8 @@ struct WriteContext {
     std::uint64_t growth_bytes_max = std::numeric_limits<std::uint64_t>::max();
     /// Lowers PrepareOptions::txn_bytes_max, for servers with a lower limit.
     std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
-    bool mixed = false;  // a ZooKeeper server is a member
+    bool mixed = false;          // a ZooKeeper server is a member
+    TenantGate* gate = nullptr;  // for these identities, if the client has one here
 };
 
 struct Prepared {

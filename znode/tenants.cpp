@@ -30,9 +30,10 @@ bool is_operator(Identities identities) {
 }
 
 std::int32_t granted(const Tenant& tenant, Permissions& caller) {
-    if (is_operator(caller.identities())) return wire::kAllPermissions;
-    if (tenant.grants.empty()) return 0;  // an empty ACL would be open
-    if (caller.allow(tenant.grants, wire::kAdmin)) return kGrantManage;
+    const bool has_grants = !tenant.grants.empty();  // an empty ACL would be open
+    if ((has_grants && caller.allow(tenant.grants, wire::kAdmin)) || is_operator(caller.identities()))
+        return kGrantManage;
+    if (!has_grants) return 0;
     if (caller.allow(tenant.grants, wire::kWrite)) return kGrantWrite;
     return caller.allow(tenant.grants, wire::kRead) ? kGrantRead : 0;
 }
@@ -53,11 +54,11 @@ void Tenants::put(const Node& record) {
     if (tenant.subtree.empty()) return;
     const auto& [name, entry] =
         *entries_.emplace(record.name(), Entry{std::move(tenant), record.czxid, record.mzxid()}).first;
-    const std::string_view subtree = entry.tenant.subtree;
+    const std::string_view subtree = entry.subtree;
     by_subtree_[{subtree, name}] = &entry;
     index_subtree(subtree);
     depths_ |= std::uint64_t{1} << (std::ranges::count(subtree, '/') - 1);
-    for (const auto& grant : entry.tenant.grants) by_grantee_.emplace(grantee_key(grant.id), name);
+    for (const auto& grant : entry.grants) by_grantee_.emplace(grantee_key(grant.id), name);
 }
 
 void Tenants::remove(std::string_view name, Zxid zxid) {
@@ -70,7 +71,7 @@ void Tenants::erase(std::string_view name, Zxid zxid) {
     changed_at_ = std::max(changed_at_, zxid);
     const auto found = entries_.find(name);
     if (found == entries_.end()) return;
-    const auto& tenant = found->second.tenant;
+    const auto& tenant = found->second;
     for (const auto& grant : tenant.grants) by_grantee_.erase({grantee_key(grant.id), name});
     by_subtree_.erase({tenant.subtree, name});
     index_subtree(tenant.subtree);
@@ -85,7 +86,7 @@ void Tenants::index_subtree(std::string_view subtree) {
 
 const Tenant* Tenants::named(std::string_view name) const {
     const auto found = entries_.find(name);
-    return found == entries_.end() ? nullptr : &found->second.tenant;
+    return found == entries_.end() ? nullptr : &found->second;
 }
 
 const Tenants::Entry* Tenants::entry_covering(std::string_view path) const {
@@ -98,10 +99,7 @@ const Tenants::Entry* Tenants::entry_covering(std::string_view path) const {
     return nullptr;
 }
 
-const Tenant* Tenants::covering(std::string_view path) const {
-    const auto* entry = entry_covering(path);
-    return entry ? &entry->tenant : nullptr;
-}
+const Tenant* Tenants::covering(std::string_view path) const { return entry_covering(path); }
 
 std::ranges::subrange<Tenants::BySubtree::const_iterator> Tenants::range_below(std::string_view path) const {
     if (empty() || path.size() >= kSubtreeBytesMax) return {by_subtree_.end(), by_subtree_.end()};
@@ -113,17 +111,30 @@ std::ranges::subrange<Tenants::BySubtree::const_iterator> Tenants::range_below(s
 
 std::vector<const Tenant*> Tenants::below(std::string_view path) const {
     std::vector<const Tenant*> tenants;
-    for (const auto& [key, entry] : range_below(path)) tenants.push_back(&entry->tenant);
+    for (const auto& [key, entry] : range_below(path)) tenants.push_back(entry);
     return tenants;
 }
 
 const Tenant* Tenants::overlapping(std::string_view path) const {
     const auto lower = range_below(path);
-    return lower.empty() ? covering(path) : &lower.front().second->tenant;
+    return lower.empty() ? covering(path) : lower.front().second;
+}
+
+NodeSums Tenants::usage_of(const Tenant& tenant, const Tree& tree) {
+    const auto& entry = static_cast<const Entry&>(tenant);
+    const auto& store = tree.store();
+    if (entry.top_slot >= store.slot_count() || store.at(entry.top_slot).id != entry.top_id) {
+        entry.top_slot = store.find(entry.subtree);
+        if (entry.top_slot == kNoSlot) return {};
+        entry.top_id = store.at(entry.top_slot).id;
+    }
+    const auto& top = store.at(entry.top_slot);
+    auto sums = store.sums_below(top);
+    return sums += NodeSums::of(top);
 }
 
 void Tenants::for_each(const std::function<void(const Tenant&)>& visit) const {
-    for (const auto& [name, entry] : entries_) visit(entry.tenant);
+    for (const auto& [name, entry] : entries_) visit(entry);
 }
 
 std::vector<const Tenant*> Tenants::admitting(Identities identities) const {
@@ -152,8 +163,8 @@ void Tenants::check_invariants(const Tree& tree) const {
     const Tenants read(tree);
     ZABD_ASSERT(read.size() == size() && read.by_grantee_ == by_grantee_ && read.tops_.size() == tops_.size());
     for (const auto& [name, entry] : read.entries_) {
-        ZABD_ASSERT(named(name) && *named(name) == entry.tenant);
-        ZABD_ASSERT(covering(entry.tenant.subtree)->name == read.covering(entry.tenant.subtree)->name);
+        ZABD_ASSERT(named(name) && *named(name) == entry);
+        ZABD_ASSERT(covering(entry.subtree)->name == read.covering(entry.subtree)->name);
     }
 }
 
@@ -192,7 +203,7 @@ bool Tenants::bars_shallow(const Tree& tree, const Node& node, Identities identi
 
 bool Tenants::leads_to_own(std::string_view path, std::int32_t wanted, Permissions& caller) const {
     return std::ranges::any_of(range_below(path),
-                               [&](const auto& one) { return (granted(one.second->tenant, caller) & wanted) != 0; });
+                               [&](const auto& one) { return (granted(*one.second, caller) & wanted) != 0; });
 }
 
 std::size_t Tenants::nodes_hidden_below(const Tree& tree, std::string_view path, Permissions& caller) const {

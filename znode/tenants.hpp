@@ -94,6 +94,8 @@ public:
     [[nodiscard]] bool has_below(std::string_view path) const { return !range_below(path).empty(); }
     /// A tenant whose subtree is at, above or below the path.
     [[nodiscard]] const Tenant* overlapping(std::string_view path) const;
+    /// As Tree::sums_at() for the subtree of one of these tenants, but mostly without a look-up.
+    [[nodiscard]] static NodeSums usage_of(const Tenant& tenant, const Tree& tree);
     /// This and the next are in the order of their names.
     void for_each(const std::function<void(const Tenant&)>& visit) const;
     /// The tenants with a grant for one of the identities. Looks only at these, and at grants for networks or everybody.
@@ -115,10 +117,11 @@ public:
     void check_invariants(const Tree& tree) const;
 
 private:
-    struct Entry {
-        Tenant tenant;
+    struct Entry : Tenant {
         Zxid created_at;
         Zxid changed_at;
+        mutable Slot top_slot = kNoSlot;  // where the node with top_id was last found
+        mutable NodeId top_id = NodeId::kNone;
     };
     using BySubtree = std::map<std::pair<std::string_view, std::string_view>, const Entry*>;  // and then by name
     struct PathHash {

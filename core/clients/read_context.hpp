@@ -44,7 +44,7 @@ struct ReadContext {
     [[nodiscard]] bool admits(std::string_view path, std::int32_t wanted = wire::kRead) const {
         return client.is_admitted(state.tenants, path, permissions, wanted);
     }
-    [[nodiscard]] wire::ErrorCode refuse(std::string_view path) const {
+    [[nodiscard, gnu::cold, gnu::noinline]] wire::ErrorCode refuse(std::string_view path) const {
         if (!refused_path) refused_path = path;
         return wire::ErrorCode::kNoAuth;
     }
@@ -57,7 +57,8 @@ struct ReadContext {
         return node.acl == AclId::kOpen || !core.options.prepare.check_acls ||
                permissions.allow(state.acls.list(node.acl), wanted);
     }
-    [[nodiscard]] Readable readable(std::string_view path, std::int32_t wanted = wire::kRead) const {
+    [[nodiscard, gnu::always_inline]] Readable readable(std::string_view path,
+                                                        std::int32_t wanted = wire::kRead) const {
         if (!admits(path, wanted)) return {nullptr, refuse(path)};
         const auto* node = state.tree.find(path);
         if (!node) return {nullptr, wire::ErrorCode::kNoNode};

@@ -187,7 +187,7 @@ void RequestOrder::end_session(const Client& client, Outputs& out) {
 void RequestOrder::submit(const Client& client, const wire::RequestHeader& header, std::string_view body,
                           Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
-    router_.submit({client.session, header.xid, client.identities, core_.now.wall}, header.op, body, out);
+    router_.submit({client.session, header.xid, client.identities, core_.now.wall, &client.gate}, header.op, body, out);
 }
 
 void RequestOrder::submit_create_session(const Client& client, Outputs& out) {

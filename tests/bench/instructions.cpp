@@ -2,7 +2,10 @@
 // happens inside Core::step() after begin_counting(). They also train the compiler (scripts/build-profiled).
 //
 //   zabd-bench-instructions WORKLOAD      prints the number of operations that were counted
+//
+// With "+tenants" after its name, a workload runs in one of 1,000 tenants with quotas. With "+limits" they have all limits too.
 #include "tests/unit/core/ensemble.hpp"
+#include "znode/tenant.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -22,6 +25,7 @@ constexpr int kInFlight = 8;  // requests of each session in a round. A round ta
 constexpr int kWarmUpRounds = 12;
 constexpr int kRounds = 50;  // one interval of the checkpoint's images
 constexpr int kMultiOperations = 10;
+constexpr int kTenants = 1000;
 
 /// As the server's defaults.
 Options workload_options() {
@@ -30,6 +34,7 @@ Options workload_options() {
     options.work_per_time_slice = 1200;
     options.image_interval = Millis(50);
     options.slow_request = Millis(1000);
+    options.authentication.super_certificate = "CN=super";
     return options;
 }
 
@@ -47,6 +52,26 @@ public:
         server.create(session, "/bench");
         for (int n = 0; n < kParents; ++n) server.create(session, parent_path(n));
         for (int n = 0; n < kNodes; ++n) server.create(session, node_path(n), {}, data_);
+    }
+
+    void add_tenants(bool with_limits) {
+        auto& server = *servers_.front();
+        const auto super = server.connect(40'000);
+        server.step(ClientCertificate{super.connection, "CN=super"});
+        const auto create = [&](std::string_view path, std::string_view data) {
+            const auto error = server.create(super, path, {}, data);
+            ZABD_ASSERT(error == wire::ErrorCode::kOk);
+        };
+        constexpr std::uint64_t kPlenty = 1'000'000'000;
+        create(znode::kTenantsPath, "");
+        for (int n = 0; n < kTenants; ++n) {
+            auto tenant = znode::default_tenant(n == 0 ? "bench" : "team-" + std::to_string(n));
+            tenant.quota = {kPlenty, kPlenty};
+            if (with_limits) tenant.limits = {kPlenty, kPlenty, kPlenty, kPlenty, kPlenty};
+            create(znode::record_path(tenant.name), znode::text_of(tenant));
+        }
+        for (const auto& client : clients_)
+            client.server.step(ClientCertificate{client.session.connection, "CN=bench"});
     }
 
     void run_round(std::string_view workload) {
@@ -125,6 +150,10 @@ private:
 
 void run(std::string_view workload, std::vector<Server*> servers) {
     Workloads workloads(std::move(servers));
+    if (const auto plus = workload.find('+'); plus != std::string_view::npos) {
+        workloads.add_tenants(workload.ends_with("+limits"));
+        workload = workload.substr(0, plus);
+    }
     for (int round = 0; round < kWarmUpRounds; ++round) workloads.run_round(workload);
     begin_counting();
     for (int round = 0; round < kRounds; ++round) workloads.run_round(workload);
