@@ -17,7 +17,8 @@ namespace {
 constexpr std::string_view kVersion = "2";
 static_assert(kVersion == "2" || kVersion.find(" (zabd ") != std::string_view::npos);
 /// The files are the same, but an earlier release would serve the tenants' nodes to everybody.
-constexpr std::string_view kVersionWithTenants = "3 (zabd 0.7 or later, until all tenants are removed)";
+constexpr std::string_view kVersionWithTenants =
+    "3 (zabd 0.7 or later, until all tenants are removed; if they are, start 0.7 once more)";
 constexpr std::string_view kHoldsAll = "state+log";
 constexpr std::string_view kHoldsState = "state";
 constexpr std::string_view kHoldsLog = "log";

@@ -156,7 +156,7 @@ def test_0_6_0_refuses_a_directory_until_its_last_tenant_is_removed(old_program:
         assert done.returncode != 0
         return done.stdout + done.stderr
 
-    said = "zabd 0.7 or later, until all tenants are removed"
+    said = "zabd 0.7 or later, until all tenants are removed; if they are, start 0.7 once more"
     with harness.zabd(tmp_path / "server", {**SETTINGS, **archiving(tmp_path / "archive")}) as server:
         add(server)
         await_archived(server, tmp_path / "archive")
