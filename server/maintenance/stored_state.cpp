@@ -3,9 +3,11 @@
 #include "base/text.hpp"
 #include "server/data/restore.hpp"
 #include "storage/backup/file_reader.hpp"
+#include "storage/backup/restore.hpp"
 #include "storage/checkpoint/lmdb_loading.hpp"
 #include "storage/checkpoint/salvage.hpp"
 #include "storage/data_dir.hpp"
+#include "storage/format_file.hpp"
 #include "storage/log/salvage.hpp"
 #include "storage/repair.hpp"
 
@@ -144,6 +146,14 @@ Result<StoredState> read_stored_state(const storage::Layout& place) {
     stored.state->limit_zookeeper_passwords(remains.hard_state.value_or(HardState{}).mixed_until);
     ZABD_TRY(replay(log, *stored.state));
     if (auto loss = loss_of_log(log, stored.state->zxid()); !loss.empty()) stored.losses.push_back(std::move(loss));
+    const auto& state = stored.state->state();
+    const auto marked =
+        storage::format_has_tenants(storage::real_file_system(), storage::Layout::format_beside(place.hard_state()));
+    const bool had_tenants = !state.tenants.empty() || marked.value_or(state.tree.find(znode::kTenantsPath) != nullptr);
+    if (had_tenants && !stored.losses.empty())
+        stored.losses.push_back("the tenants that remain: " + backup::tenants_text(state.tenants) +
+                                ". The subtree of any other is no longer protected, and revoked grants may be back. "
+                                "Repair that with zabctl tenant before clients connect");
     return stored;
 }
 

@@ -6,6 +6,8 @@
 #include "storage/backup/replay.hpp"
 #include "storage/backup/time_search.hpp"
 #include "storage/backup/verify.hpp"
+#include "znode/path.hpp"
+#include "znode/tenants.hpp"
 
 #include <fmt/format.h>
 
@@ -72,6 +74,55 @@ std::string notes_of(const Replay& replay, const HistoryChain& chain, const Rest
     return notes;
 }
 
+/// Keeps only the records in memory.
+Result<void> read_last_tenants(const HistoryChain& chain, std::unique_ptr<core::ImportedState>& state) {
+    const auto& last = chain.names().back();
+    Replay replay({.node = [](const wire::SnapshotNode& node) -> Result<bool> {
+        return node.path.empty() || znode::is_at_or_below(znode::kTenantsPath, node.path) ||
+               znode::is_at_or_below(node.path, znode::kTenantsPath);
+    }});
+    const auto header = ZABD_TRY(chain.catalog().header(last));
+    if (header.has_tenants) ZABD_TRY(replay.read_to(chain, last.zxid));
+    state = replay.release();
+    return {};
+}
+
+/// A restore also takes back the tenants and revocations that came later.
+std::string notes_on_tenants(const Replay& replay, const HistoryChain& chain) {
+    const auto& restored = replay.state().state().tenants;
+    const auto listed = "note: the restored tenants: " + tenants_text(restored) + "\n";
+    if (replay.zxid_seen() >= chain.names().back().zxid) return restored.empty() ? "" : listed;
+    std::unique_ptr<core::ImportedState> last;
+    if (!read_last_tenants(chain, last))
+        return listed +
+               "note: the end of the archive is unreadable. If tenants were added or changed later, repeat that before "
+               "clients connect\n";
+    const auto& latest = last->state().tenants;
+    if (restored.empty() && latest.empty()) return {};
+    auto notes = listed;
+    latest.for_each([&](const znode::Tenant& tenant) {
+        const auto* former = restored.named(tenant.name);
+        const auto name = printable(tenant.name);
+        if (!former || former->subtree != tenant.subtree) {
+            notes += fmt::format(
+                "note: the tenant {} was added later, so it does not protect {}. Repeat zabctl tenant add before "
+                "clients connect\n",
+                name, printable(tenant.subtree));
+        } else if (*former != tenant) {
+            notes += fmt::format(
+                "note: the tenant {} was changed later, so it has its earlier grants and limits. Repeat zabctl tenant "
+                "change before clients connect\n",
+                name);
+        }
+    });
+    restored.for_each([&](const znode::Tenant& tenant) {
+        if (!latest.named(tenant.name))
+            notes += fmt::format("note: the tenant {} was removed later, and is back with its grants\n",
+                                 printable(tenant.name));
+    });
+    return notes;
+}
+
 /// What a restore takes from the archive.
 struct ArchivedState {
     Replay replay;
@@ -89,7 +140,7 @@ Result<ArchivedState> read_archived_state(const HistoryChain& chain, const Resto
                                                         chain.catalog().place(), *why, hex(target)));
     Replay replay({});
     ZABD_TRY(replay.read_to(chain, target));
-    auto notes = notes_of(replay, chain, options);
+    auto notes = notes_of(replay, chain, options) + notes_on_tenants(replay, chain);
     return ArchivedState{.replay = std::move(replay),
                          .history = *chain.history_of(target),
                          .notes = std::move(notes),
@@ -171,6 +222,16 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
 }
 
 }  // namespace
+
+std::string tenants_text(const znode::Tenants& tenants) {
+    std::string text;
+    tenants.for_each([&](const znode::Tenant& tenant) {
+        if (!tenant.subtree.empty())
+            text +=
+                fmt::format("{}{} ({})", text.empty() ? "" : ", ", printable(tenant.name), printable(tenant.subtree));
+    });
+    return text.empty() ? "none" : text;
+}
 
 Result<std::string> restore(Store& store, const RestoreOptions& options) {
     NewDirectories directories;

@@ -12,6 +12,10 @@
 #include <filesystem>
 #include <vector>
 
+namespace zabd::znode {
+class Tenants;
+}
+
 namespace zabd::backup {
 
 /// A member's data that a restore sets aside, as far as they can be read.
@@ -33,6 +37,9 @@ struct RestoreOptions {
     bool takes_newest = false;               // history, as newest_history() finds it
     std::optional<ReplacedData> replaced{};  // if set, the only `to` may have data
 };
+
+/// "billing (/billing), search (/teams/search)", or "none". Leaves out a record that has lost its subtree.
+[[nodiscard]] std::string tenants_text(const znode::Tenants& tenants);
 
 /// Returns a report for the operator.
 Result<std::string> restore(Store& store, const RestoreOptions& options);
