@@ -85,7 +85,7 @@ std::string written_text(std::string_view path, const wire::Stat& stat) {
 }
 
 void append_export_line(std::string& text, std::string_view root, const wire::SubtreeNode& node,
-                        std::optional<DataShown> data, bool with_acl) {
+                        std::optional<DataShown> data, bool with_acl, std::string_view tenant) {
     const core::NodeView view{wire::absolute_path(root, node.path), node.readable, node.stat,
                               znode::kind_of(node.owner), znode::ttl_of(node.owner)};
     const KindTexts texts(view);
@@ -94,6 +94,7 @@ void append_export_line(std::string& text, std::string_view root, const wire::Su
     if (data) text.append(R"("data":)").append(node.data ? data_text(*node.data, *data) : "null").append(",");
     text.append(R"("kind":)").append(texts.kind).append(R"(,"path":)").append(string_text(view.path));
     text.append(R"(,"session":)").append(texts.session).append(R"(,"stat":)").append(stat_or_null(view));
+    if (!tenant.empty()) text.append(R"(,"tenant":)").append(string_text(tenant));
     text.append(R"(,"ttl_ms":)").append(texts.ttl_ms).append("}\n");
 }
 

@@ -26,7 +26,7 @@ struct DataShown {
 [[nodiscard]] std::string written_text(std::string_view path, const wire::Stat& stat);
 /// Appends one line of an export, with its end.
 void append_export_line(std::string& text, std::string_view root, const wire::SubtreeNode& node,
-                        std::optional<DataShown> data, bool with_acl);
+                        std::optional<DataShown> data, bool with_acl, std::string_view tenant = {});
 [[nodiscard]] std::string node_event_text(std::string_view path, std::string_view type);
 [[nodiscard]] std::string change_text(std::string_view root, const wire::FeedChange& change, Format format);
 /// `changes`: the texts of `first` and the others of its zxid, with commas between them.

@@ -264,7 +264,7 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
     const bool search = parameters.text("search").has_value();
     if (recursive + size + search > 1)
         throw BadRequest{"only one of the parameters recursive, search and size can be used"};
-    if (recursive) co_return co_await stream_tree(std::move(reader), std::move(call));
+    if (recursive) co_return co_await stream_tree(services.queries, std::move(reader), std::move(call));
     if (search) co_return co_await search_tree(std::move(reader), std::move(call));
     if (size) co_return co_await size_of_tree(std::move(reader), std::move(call));
     co_return co_await show(std::move(reader), parse_read_options(call), *call.request.memory);

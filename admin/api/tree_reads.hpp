@@ -94,6 +94,7 @@ std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read&
 // GET /api/v1/tree/PATH with the parameters search, size and recursive.
 [[nodiscard]] boost::asio::awaitable<http::Response> search_tree(TreeReader reader, Call call);   // tree_search.cpp
 [[nodiscard]] boost::asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call);  // tree_search.cpp
-[[nodiscard]] boost::asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call);   // tree_stream.cpp
+[[nodiscard]] boost::asio::awaitable<http::Response> stream_tree(server::Queries& queries, TreeReader reader,
+                                                                 Call call);  // tree_stream.cpp
 
 }  // namespace zabd::admin

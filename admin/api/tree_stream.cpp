@@ -1,10 +1,13 @@
 // GET /api/v1/tree/PATH?recursive=true: streams a subtree as of one position, one line of JSON per node.
 #include "admin/api/tree_reads.hpp"
+#include "admin/ask.hpp"
 #include "admin/auth/path_visibility.hpp"
 #include "admin/body.hpp"
 #include "admin/json_text.hpp"
 #include "admin/reply.hpp"
 #include "base/assert.hpp"
+#include "ops/subtree/tenant_places.hpp"
+#include "znode/tenants.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -45,6 +48,19 @@ public:
           snapshot_(reader, wanted_.path, {.values = wanted_.data.has_value(), .acls = wanted_.acl}),
           memory_(call.request.memory) {}
 
+    /// Only an export with ACLs can be imported.
+    asio::awaitable<void> read_tenants(server::Queries& queries) {
+        if (!wanted_.acl) co_return;
+        const auto query = [path = wanted_.path](server::QueryContext& context) {
+            const auto& all = context.core().inspect().tenants();
+            ops::subtree::TenantPlaces places;
+            if (const auto* tenant = all.covering(path)) places.names.emplace(tenant->subtree, tenant->name);
+            for (const auto* tenant : all.below(path)) places.names.emplace(tenant->subtree, tenant->name);
+            return places;
+        };
+        tenants_ = co_await ask(queries, query);
+    }
+
     /// Makes the text of the next page.
     asio::awaitable<wire::Position> read() {
         std::string().swap(text_);
@@ -52,7 +68,9 @@ public:
         const auto page = co_await snapshot_.next_page(*memory_);
         text_.reserve(3 * page.entries.size());
         const bool whole = wire::for_each_entry<wire::SubtreeNode>(page.entries, [&](const wire::SubtreeNode& node) {
-            append_export_line(text_, wanted_.path, node, wanted_.data, wanted_.acl);
+            const bool may_have_tenant = node.readable && !tenants_.names.empty();
+            const auto tenant = may_have_tenant ? tenants_.tenant_at(wire::absolute_path(wanted_.path, node.path)) : "";
+            append_export_line(text_, wanted_.path, node, wanted_.data, wanted_.acl, tenant);
             hidden_ |= !node.readable;
             ++nodes_;
         });
@@ -87,6 +105,7 @@ private:
     ExportOptions wanted_;
     SnapshotReader snapshot_;
     std::shared_ptr<http::Reservation> memory_;
+    ops::subtree::TenantPlaces tenants_;
     std::string text_;
     std::size_t nodes_ = 0;
     bool hidden_ = false;
@@ -95,8 +114,9 @@ private:
 
 }  // namespace
 
-asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call) {
+asio::awaitable<http::Response> stream_tree(server::Queries& queries, TreeReader reader, Call call) {
     const auto lines = std::make_shared<TreeExport>(reader, call);
+    co_await lines->read_tenants(queries);
     const auto position = co_await lines->read();
     http::Response response;
     if (lines->has_root()) {

@@ -17,6 +17,7 @@
 #include "ops/subtree/import.hpp"
 #include "ops/subtree/import_check.hpp"
 #include "ops/subtree/relocation.hpp"
+#include "ops/subtree/tenant_places.hpp"
 #include "recipes/subtree/removal.hpp"
 #include "znode/path.hpp"
 
@@ -79,7 +80,8 @@ ops::subtree::Tree tree_for(client::Client& writer, Services& services) {
         return ask(services.queries,
                    [](server::QueryContext& context) { return context.core().inspect().status().free_state_bytes(); });
     };
-    return {writer, transaction_bounds(services), free_bytes};
+    return {writer, transaction_bounds(services), free_bytes,
+            [&writer] { return ops::subtree::tenant_places(writer); }};
 }
 
 http::Response written_reply(const std::string& path, const ops::subtree::Written& written,
@@ -98,10 +100,12 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     const bool in_parts = moves && body.flag("in_parts").value_or(false);
     const auto czxid = moves ? body.zxid("czxid") : std::nullopt;
     const bool behind = body.flag("allow_counters_behind").value_or(false);
+    const bool leaves_open = body.flag("leave_open").value_or(false);
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
     ops::subtree::Relocation wanted{transferable(znode_path(call)), transferable(*to), moves, in_parts, czxid};
     wanted.counters.may_stay_behind = behind;
+    wanted.leaves_open = leaves_open;
     if (znode::is_at_or_below(wanted.to, wanted.from))
         throw BadRequest{fmt::format("the target {} is inside the source {}", wanted.to, wanted.from)};
     const auto writer = co_await services.sessions.shared_only(call);
@@ -141,6 +145,7 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     ops::subtree::ImportOptions options;
     if (parameters.flag("incomplete")) options.incomplete = ops::subtree::Incomplete::kAccept;
     options.counters.may_stay_behind = parameters.flag("allow_counters_behind");
+    options.leaves_open = parameters.flag("leave_open");
     parameters.finish();
     if (existing == ops::subtree::kExistingNames.end())
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};

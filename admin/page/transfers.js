@@ -26,6 +26,7 @@ function choice(title) {
 }
 
 const countersChoice = () => choice('even if sequence numbers may then repeat');
+const openChoice = () => choice('even if open nodes then leave their tenant');
 
 function told(verb, { path, written, skipped, ephemerals, warnings = [] }) {
     const left = [skipped && `${count(skipped)} existing`, ephemerals && `${count(ephemerals)} ephemeral`];
@@ -43,8 +44,9 @@ export function copyTree(path) {
         'An open subtree gets the ACL of its new parent.',
     );
     const behind = countersChoice();
-    const body = () => ({ to: field.value, allow_counters_behind: behind.box.checked });
-    return formDialog(`Copy ${path}`, h('div.stack', element, hint, behind.element), {
+    const open = openChoice();
+    const body = () => ({ to: field.value, allow_counters_behind: behind.box.checked, leave_open: open.box.checked });
+    return formDialog(`Copy ${path}`, h('div.stack', element, hint, behind.element, open.element), {
         fields: { Target: field },
         button: 'Copy',
         ready,
@@ -56,14 +58,22 @@ export function moveTree(path, { czxid }) {
     const { field, ready, element } = targetField(path);
     const parts = choice('in several transactions, if one is too small');
     const behind = countersChoice();
+    const open = openChoice();
     const content = h(
         'div.stack',
         element,
         h('p.hint', 'The node and all below it are recreated at the target and deleted here. Versions and times start again.'),
         parts.element,
         behind.element,
+        open.element,
     );
-    const body = () => ({ to: field.value, in_parts: parts.box.checked, allow_counters_behind: behind.box.checked, czxid });
+    const body = () => ({
+        to: field.value,
+        in_parts: parts.box.checked,
+        allow_counters_behind: behind.box.checked,
+        leave_open: open.box.checked,
+        czxid,
+    });
     return formDialog(`Move ${path}`, content, {
         fields: { Target: field },
         button: 'Move',
@@ -85,6 +95,7 @@ export function importTree(parent) {
     );
     const incomplete = choice('even if the export is incomplete');
     const behind = countersChoice();
+    const open = openChoice();
     const content = h(
         'div.stack',
         h('label', 'File, from Export or from zabctl export', file),
@@ -93,8 +104,14 @@ export function importTree(parent) {
         h('label', 'If a node exists', existing),
         incomplete.element,
         behind.element,
+        open.element,
     );
-    const query = () => ({ existing: existing.value, incomplete: incomplete.box.checked, allow_counters_behind: behind.box.checked });
+    const query = () => ({
+        existing: existing.value,
+        incomplete: incomplete.box.checked,
+        allow_counters_behind: behind.box.checked,
+        leave_open: open.box.checked,
+    });
     const where = () => `${transferAddress('import', field.value)}?${new URLSearchParams(query())}`;
     return formDialog(`Import a subtree at ${parent}`, content, {
         fields: { Target: field },

@@ -129,6 +129,12 @@ void read_kind(const json& line, ExportedNode& node) {
     }
 }
 
+/// Earlier releases ignored the field, so another type is no error.
+void read_tenant(const json& line, ExportedNode& node) {
+    if (const auto name = line.find("tenant"); name != line.end() && name->is_string())
+        node.tenant = name->get<std::string>();
+}
+
 bool resembles_acl(const json& value) {
     if (!value.is_array() || value.empty() || !value.front().is_string()) return false;
     const auto word = wire::split_acl_word(value.front().get_ref<const std::string&>());
@@ -156,8 +162,9 @@ std::string misspelt_field(const json& line, const std::string& name, const json
 /// Adds the fields without an effect to `ignored`. All fields but the path have a default, so a misspelt one would
 /// empty the node or change its protection.
 void check_fields(const json& line, std::set<std::string>& ignored) {
-    constexpr std::array kFields{"path", "data",   "data_base64",      "null",        "acl",
-                                 "kind", "ttl_ms", "sequence_counter", "source_stat", "end_line"};
+    constexpr std::array kFields{"path",        "data",     "data_base64", "null",
+                                 "acl",         "kind",     "ttl_ms",      "sequence_counter",
+                                 "source_stat", "end_line", "tenant"};
     const auto ignore = [&](std::string_view name) {
         if (ignored.size() <= kFieldsNamedMax) ignored.insert(printable(name));
     };
@@ -185,6 +192,7 @@ ExportedNode node_of_zabctl(const json& line) {
     if (line.contains("sequence_counter")) node.counter = integer_of<std::int32_t>(line, "sequence_counter");
     if (node.counter.value_or(0) < 0) throw BadLine("\"sequence_counter\" is negative");
     if (line.contains("source_stat")) node.source_stat = stat_in(line.at("source_stat"));
+    read_tenant(line, node);
     return node;
 }
 
@@ -221,6 +229,7 @@ ExportedNode node_of_http(const json& line, const std::string& root) {
     node.data = data_of_http(line);
     node.acl = acl_in(line, acl_of_object);
     read_http_stat(line, node);
+    read_tenant(line, node);
     read_kind(line, node);
     return node;
 }

@@ -6,6 +6,7 @@
 //           Paths are absolute. Of an export of "/", /zookeeper is left out, as zabctl does.
 //           Both end with {"end":true,"nodes":N}, which has "hidden_by_acls":true if nodes are missing. zabctl announces
 //           that line by "end_line":true in its first one. Handwritten files and exports up to 0.6.0 have neither.
+//           In both, the line of a tenant's node has "tenant":"NAME".
 // Errors    The reader refuses a malformed line, a misspelt field, no node at all, and a node whose data or ACL the
 //           export lacks or has only in part. Unless it is told otherwise, it also refuses an incomplete export: one that
 //           is cut off, has a wrong count, or lacks hidden nodes.
@@ -40,6 +41,7 @@ struct ExportedNode {
     bool lacks_acl = false;                   // so an existing node keeps its own, and `acl` is wire::parent_acl()
     std::optional<std::int64_t> counter{};    // the number of the source's next sequential child; below 2^31
     std::optional<wire::Stat> source_stat{};  // only zxids, times, version and aversion
+    std::string tenant{};                     // that protects the original, if any
 
     [[nodiscard]] std::string_view bytes() const { return data ? std::string_view(*data) : ""; }
     /// Where the node goes if the exported root goes to `root`.

@@ -31,6 +31,7 @@ ImportCheck::ImportCheck(std::string root, const ImportOptions& options)
 
 void ImportCheck::announce(const ExportedNode& node) {
     if (node.kind == znode::Kind::kEphemeral) return;
+    needs_tenants_ |= !node.tenant.empty() && !options_.leaves_open;
     paths_.push_back(hash_of_path(node.path));
     places_.try_emplace(hash_of_path(znode::parent_path(node.path)));
     if (node.counter > 0) places_.try_emplace(hash_of_path(node.path));
@@ -40,6 +41,7 @@ asio::awaitable<void> ImportCheck::begin(Tree& tree) {
     begun_ = true;
     std::ranges::sort(paths_);
     co_await catch_up(tree.client, root_);
+    if (needs_tenants_) tenants_ = co_await tree.tenants();
     if (!options_.creates_ancestors) co_return;
     std::vector<std::string> above;
     for (auto path = znode::parent_path(root_); path != znode::kRootPath; path = znode::parent_path(path))
@@ -69,6 +71,7 @@ asio::awaitable<void> ImportCheck::add(Tree& tree, const std::vector<ExportedNod
             }
         }
         const auto found = co_await look_up(tree.client, std::move(paths));
+        co_await require_admission(tree.client, found);
         auto answer = found.begin();
         for (const auto& [node, asked] : slice) {
             if (asked && exists(*answer)) {
@@ -92,7 +95,14 @@ asio::awaitable<void> ImportCheck::finish(Tree& tree) {
     co_await try_largest(tree);
 }
 
+void ImportCheck::require_protection(const ExportedNode& node) const {
+    if (options_.leaves_open) return;
+    if (auto why = why_exposed(node, tenants_); !why.empty())
+        throw Failure{Errc::kInvalidAcl, node.path, std::move(why)};
+}
+
 void ImportCheck::note_new(const ExportedNode& node) {
+    require_protection(node);
     const auto hash = hash_of_path(node.path);
     if (options_.existing == Existing::kFail && std::ranges::equal_range(paths_, hash).size() > 1)
         throw Failure{Errc::kNodeExists, node.path, fmt::format("the export has {} twice", printable(node.path))};
@@ -122,6 +132,7 @@ asio::awaitable<void> ImportCheck::note_existing(Tree& tree, const ExportedNode&
     if (const auto place = places_.find(hash); place != places_.end())
         place->second.creations = creations_of(found.stat);
     if (!overwrites(options_.existing, found.stat)) co_return;
+    require_protection(node);
     if (!node.lacks_data) {
         const bool acl_is_known = !found.error && !wire::hides_digests(found.acl);
         if (tried_.emplace(Action::kSet, nullptr, acl_is_known ? 0 : hash, interned(found.acl), node.kind).second)

@@ -11,6 +11,7 @@
 
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/import.hpp"
+#include "ops/subtree/tenant_places.hpp"
 
 #include <deque>
 #include <map>
@@ -26,6 +27,7 @@ struct ImportOptions {
     Incomplete incomplete = Incomplete::kRefuse;
     CounterOptions counters{};
     bool creates_ancestors = false;  // of the root; the caller does that after the check
+    bool leaves_open = false;        // see tenant_places.hpp
 };
 
 class ImportCheck {
@@ -54,6 +56,7 @@ private:
     using TrialClass = std::tuple<Action, const wire::AclList*, Hash, const wire::AclList*, znode::Kind>;
 
     boost::asio::awaitable<void> begin(Tree& tree);
+    void require_protection(const ExportedNode& node) const;
     void note_new(const ExportedNode& node);
     boost::asio::awaitable<void> note_existing(Tree& tree, const ExportedNode& node, const LookedUp& found);
     void note_size(const ExportedNode& node, std::size_t bytes);
@@ -67,6 +70,8 @@ private:
     std::string root_;
     ImportOptions options_;
     bool begun_ = false;
+    bool needs_tenants_ = false;
+    TenantPlaces tenants_;
     std::deque<Hash> paths_;                  // sorted by begin()
     std::unordered_map<Hash, Place> places_;  // parents, and nodes with a counter
     std::map<std::string, wire::AclList> acls_;

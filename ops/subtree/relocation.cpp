@@ -3,6 +3,7 @@
 #include "client/as_value.hpp"
 #include "ops/subtree/move_record.hpp"
 #include "ops/subtree/state_reader.hpp"
+#include "ops/subtree/tenant_places.hpp"
 #include "wire/hidden_digests.hpp"
 #include "wire/jute.hpp"
 #include "znode/path.hpp"
@@ -109,10 +110,12 @@ private:
                 Errc::kNodeExists, target.path,
                 fmt::format("a move to {} was interrupted: to finish it, add --in-parts, or in_parts over HTTP",
                             target.path)};
+        co_await require_admission(tree_.client, {&target, 1});
         if (exists(target) && !resumes_) throw Failure{Errc::kNodeExists, target.path};
         if (!exists(place)) throw Failure{place.error, place.path};
         place_is_open_ = !place.error && is_open_acl(place.acl);
         place_acl_bytes_ = wire::encoded(place.acl).size();
+        tenants_ = co_await tree_.tenants();
         const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
         co_await batches_.survey(note);
         if (!batches_.whole() && !resumes_) co_await require_memory(tree_, wanted_.to, bytes_);
@@ -167,7 +170,16 @@ private:
         }
         if (wire::hides_digests(node.acl))
             throw Failure{Errc::kNoAuth, path, path + ": copying the digests in its ACL needs the admin permission"};
+        if (wanted_.leaves_open || !leaves_tenants(path)) return true;
+        const ExportedNode copy{
+            .path = target_of(path), .data = {}, .acl = node.acl, .tenant = std::string(tenants_.tenant_at(path))};
+        if (auto why = why_exposed(copy, tenants_); !why.empty())
+            throw Failure{Errc::kInvalidAcl, path, std::move(why)};
         return true;
+    }
+
+    [[nodiscard]] bool leaves_tenants(const std::string& path) const {
+        return !tenants_.tenant_at(path).empty() && tenants_.tenant_at(target_of(path)).empty();
     }
 
     /// Adds a batch to copies_. False: the pass has ended.
@@ -180,7 +192,7 @@ private:
                 continue;
             }
             auto& copy = copies_.emplace_back(found_node(std::move(node)));
-            if (!place_is_open_) choose_acl(copy);
+            if (!place_is_open_ && !leaves_tenants(copy.path)) choose_acl(copy);
             copy.counter = creations_of(pinned_ && copy.path == wanted_.from ? root_.stat : copy.stat);
             copy.path = target_of(copy.path);
             counters_.add(copy);
@@ -190,6 +202,7 @@ private:
 
     /// Most nodes are open only because nobody has named an ACL, and their copies must not open a protected place. So
     /// they inherit, down to the first node whose ACL is another one or has been set. `copy` still has the source's path.
+    /// Not for nodes that leave the tenants: back in theirs, the inherited ACL would lock its team out.
     void choose_acl(FoundNode& copy) {
         for (std::string_view up = copy.path; up.size() > wanted_.from.size();) {
             up = znode::parent_path(up);
@@ -406,6 +419,7 @@ private:
     std::int64_t gaps_ = 0;  // by which the counters of the copies must advance
     std::pair<std::int64_t, std::string> widest_gap_;
     std::set<std::string> former_pins_;
+    TenantPlaces tenants_;
     bool place_is_open_ = false;  // the target's parent
     std::size_t place_acl_bytes_ = 0;
     std::set<std::string, std::less<>> with_own_acl_;  // the topmost such parents in the source

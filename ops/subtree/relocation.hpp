@@ -22,6 +22,7 @@ struct Relocation {
     std::string pin{};            // if set, the name for a temporary ephemeral child of `from`: see relocation.cpp
     CounterOptions counters{};    // also for a copy
     bool of_keeper = false;       // only for a copy: the server is ClickHouse Keeper
+    bool leaves_open = false;     // also for a copy: see tenant_places.hpp
 };
 
 boost::asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted,

@@ -19,12 +19,15 @@ namespace zabd::ops::subtree {
 
 using recipes::subtree::catch_up, recipes::subtree::look_up, recipes::subtree::LookedUp, recipes::subtree::Visit;
 
+struct TenantPlaces;
+
 /// The tree as the caller sees it.
 struct Tree {
     client::Client& client;
     Bounds bounds;
     /// Asks how much the server's tree may still grow. nullopt: it does not tell, as ZooKeeper.
     std::function<boost::asio::awaitable<std::optional<std::uint64_t>>()> free_bytes;
+    std::function<boost::asio::awaitable<TenantPlaces>()> tenants;
 };
 
 /// What a new node takes in the server, without its ACL. `plain`: it is persistent and open, and has no children.
@@ -39,7 +42,7 @@ struct FoundNode : ExportedNode {  // with an absolute path
 /// ZooKeeper does not show containers and TTLs, so there these nodes read as persistent.
 [[nodiscard]] FoundNode found_node(Visit visit);
 
-/// Throws any error but NoNode and NoAuth, with this effect.
+/// Throws any error but NoNode and NoAuth, with this effect. For NoAuth, see require_admission().
 [[nodiscard]] bool exists(const LookedUp& node, const std::string& effect = {});
 
 struct Written {

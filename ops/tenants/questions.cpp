@@ -17,9 +17,9 @@ namespace asio = boost::asio;
 using wire::TenantAnswer;
 using wire::TenantQuestion;
 
-asio::awaitable<TenantAnswer> ask_at_client_port(client::Client& client, TenantQuestion question) {
+asio::awaitable<TenantAnswer> ask_at_client_port(client::Client& client, TenantQuestion question, bool syncs) {
     const auto path = std::string(wire::kTenantQueryPrefix) + hex_of_bytes(wire::encoded(question));
-    const client::ReadOptions options{.linearizable = true};
+    const client::ReadOptions options{.linearizable = syncs};
     const auto [error, node] = co_await client.get(path, options, client::kAsValue);
     if (error && error != client::Errc::kNoNode) throw boost::system::system_error(error);
     auto answer = error || node.stat.czxid != Zxid{} ? std::nullopt : wire::decoded<TenantAnswer>(node.data);
@@ -46,8 +46,8 @@ void add_page(TenantAnswer& sum, TenantAnswer page) {
 
 }  // namespace
 
-Ask asking(client::Client& client) {
-    return [&client](TenantQuestion question) { return ask_at_client_port(client, std::move(question)); };
+Ask asking(client::Client& client, bool syncs) {
+    return [&client, syncs](TenantQuestion question) { return ask_at_client_port(client, std::move(question), syncs); };
 }
 
 asio::awaitable<TenantAnswer> answer_of(const Ask& ask, TenantQuestion question) {

@@ -51,8 +51,8 @@ inline constexpr std::array<std::string_view, 9> kRefusalCodes{"InvalidTenant", 
 
 /// Gets one page from one member.
 using Ask = std::function<boost::asio::awaitable<wire::TenantAnswer>(wire::TenantQuestion)>;
-/// Through the client port, after a sync. The client has no chroot.
-[[nodiscard]] Ask asking(client::Client& client);
+/// Through the client port, by default after a sync. The client has no chroot.
+[[nodiscard]] Ask asking(client::Client& client, bool syncs = true);
 /// Throws the answer's error, if it has one.
 boost::asio::awaitable<wire::TenantAnswer> answer_of(const Ask& ask, wire::TenantQuestion question);
 

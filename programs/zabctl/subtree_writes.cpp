@@ -20,8 +20,15 @@ boost::asio::awaitable<std::optional<std::uint64_t>> tree_bytes_free(const Conte
 
 }  // namespace
 
-ops::subtree::Tree tree_of(const Context& context, client::Client& client, std::size_t batch) {
-    return {client, bounds_of(context, batch), [&context, &client] { return tree_bytes_free(context, client); }};
+boost::asio::awaitable<ops::subtree::TenantPlaces> tenant_places_of(Context& context) {
+    auto* client = co_await context.root_client();
+    auto asked = ops::subtree::tenant_places(*client, std::string(context.chroot()));
+    co_return co_await std::move(asked);
+}
+
+ops::subtree::Tree tree_of(Context& context, client::Client& client, std::size_t batch) {
+    return {client, bounds_of(context, batch), [&context, &client] { return tree_bytes_free(context, client); },
+            [&context] { return tenant_places_of(context); }};
 }
 
 ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch) {
@@ -36,6 +43,11 @@ void counter_options(CLI::App& app, ops::subtree::CounterOptions& options) {
         ->capture_default_str();
     app.add_flag("--allow-counters-behind", options.may_stay_behind,
                  "Only warn if a sequence counter cannot advance far enough, so that its numbers may repeat");
+}
+
+void leave_open_option(CLI::App& app, bool& leaves_open) {
+    app.add_flag("--leave-open", leaves_open,
+                 "Write a tenant's nodes to where no tenant protects them, although their ACLs are open");
 }
 
 recipes::subtree::Supervision shown_in(Progress& progress) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ops/subtree/counters.hpp"
+#include "ops/subtree/tenant_places.hpp"
 #include "ops/subtree/tree.hpp"
 #include "programs/zabctl/command_failure.hpp"
 #include "programs/zabctl/context.hpp"
@@ -13,9 +14,12 @@ namespace zabd::zabctl {
 
 /// `batch`: the most nodes in one transaction.
 [[nodiscard]] ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch = SIZE_MAX);
-[[nodiscard]] ops::subtree::Tree tree_of(const Context& context, client::Client& client, std::size_t batch = SIZE_MAX);
+[[nodiscard]] ops::subtree::Tree tree_of(Context& context, client::Client& client, std::size_t batch = SIZE_MAX);
+
+boost::asio::awaitable<ops::subtree::TenantPlaces> tenant_places_of(Context& context);
 
 void counter_options(CLI::App& app, ops::subtree::CounterOptions& options);
+void leave_open_option(CLI::App& app, bool& leaves_open);
 
 [[nodiscard]] recipes::subtree::Supervision shown_in(Progress& progress);
 

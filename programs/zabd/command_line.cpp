@@ -84,7 +84,8 @@ void declare_tree_import(CLI::App& import, TreeImportOptions& options) {
                       "Epoch of the new history, as the first member's import has printed it");
     add_history_option(import, "--id", options.id, "ID of the new history, as that import has printed it");
     import.add_flag("--incomplete", options.incomplete, "Accept an export that is cut off, or lacks hidden nodes");
-    for (const auto* name : {"--path", "--log-to", "--epoch", "--id", "--incomplete"})
+    import.add_flag("--leave-open", options.leaves_open, "Accept open nodes that only a tenant has protected");
+    for (const auto* name : {"--path", "--log-to", "--epoch", "--id", "--incomplete", "--leave-open"})
         import.get_option(name)->needs(tree);
     for (const auto* name : {"--from", "--log-from", "--ignore-digests"}) import.get_option(name)->excludes(tree);
     import.callback([&import] {

@@ -6,6 +6,7 @@
 #include "core/imported_state.hpp"
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/export_file.hpp"
+#include "ops/subtree/tenant_places.hpp"
 #include "storage/backup/new_history.hpp"
 #include "wire/hidden_digests.hpp"
 #include "wire/inherited_acl.hpp"
@@ -36,7 +37,8 @@ std::int64_t owner_of(const ExportedNode& node) {
 /// Reads the export twice, because a node's counter depends on its children.
 class TreeLoader {
 public:
-    TreeLoader(core::ImportedState& state, const std::string& root) : state_(state), root_(root), counters_(root) {}
+    TreeLoader(core::ImportedState& state, const TreeImportOptions& options)
+        : state_(state), root_(options.path), counters_(options.path), leaves_open_(options.leaves_open) {}
 
     /// Returns lines for the operator.
     Result<std::string> load(ExportFile& file) {
@@ -69,6 +71,10 @@ private:
             return refused_node(node, "a TTL node would expire at once without its times. Export with --stat");
         if (wire::hides_digests(node.acl))
             return refused_node(node, "the export lacks the digests in its ACL. Export with the admin permission");
+        if (!leaves_open_ && !ops::subtree::why_exposed(node, {}).empty())
+            return refused_node(node,
+                                "only its tenant protected it, and the new directory has none. Add --leave-open, and "
+                                "add the tenant before clients connect");
         if (node.lacks_acl) inherited_acls_.emplace(znode::parent_path(node.path), wire::kOpenAclInStream);
         if (node.path == root_ && !node.lacks_acl && !wire::anybody_may(wire::kCreate, node.acl))
             acl_of_ancestors_ = node.acl;
@@ -145,6 +151,7 @@ private:
     core::ImportedState& state_;
     std::string root_;
     ops::subtree::NeededCounters counters_;
+    bool leaves_open_;
     std::map<std::string, std::int64_t> acl_ids_;         // by the encoded list
     std::map<std::string, std::int64_t> inherited_acls_;  // by the path of a parent whose child's line has no ACL
     wire::AclList acl_of_ancestors_ = znode::open_list();
@@ -174,7 +181,7 @@ Result<std::string> import_tree(const TreeImportOptions& options) {
     const auto directory = ZABD_TRY(storage::NewDirectory::begin(storage::Layout(options.to, options.log_to)));
     directory->keep_marker();
     core::ImportedState state;
-    auto report = ZABD_TRY(TreeLoader(state, options.path).load(file));
+    auto report = ZABD_TRY(TreeLoader(state, options).load(file));
 
     auto history_options = backup::default_history_options();
     history_options.epoch = options.epoch;

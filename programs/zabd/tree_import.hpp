@@ -26,7 +26,8 @@ struct TreeImportOptions {
     std::filesystem::path log_to{};  // empty: to
     std::optional<Epoch> epoch{};    // these two: of the new history
     std::optional<HistoryId> id{};
-    bool incomplete = false;  // accept an export that lacks nodes
+    bool incomplete = false;   // accept an export that lacks nodes
+    bool leaves_open = false;  // accept the open nodes of a tenant
 };
 
 /// Returns a report for the operator.

@@ -22,6 +22,7 @@ protected:
             ->type_name(kPathType)
             ->required();
         counter_options(app, wanted_.counters);
+        leave_open_option(app, wanted_.leaves_open);
     }
 
     boost::asio::awaitable<void> run(Context& context) override {

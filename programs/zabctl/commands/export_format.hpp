@@ -6,7 +6,7 @@
 //           "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms". A node has "sequence_counter"
 //           if that is above its number of children. "source_stat" is written on request. It cannot be named "stat",
 //           by which a reader recognises the format of HTTP. The first line has "end_line": true, and the last
-//           is that of HTTP: {"end": true, "nodes": 2}, on request with "position".
+//           is that of HTTP: {"end": true, "nodes": 2}, on request with "position". A tenant's node has "tenant".
 #pragma once
 
 #include "ops/subtree/tree.hpp"

@@ -64,7 +64,7 @@ class Export : public Command {
         for (int rereads = 0;; ++rereads) {
             begin();
             try {
-                co_await write(*client, context.output);
+                co_await write(*client, context);
                 break;
             } catch (const recipes::subtree::Failure& failure) {
                 const bool revocable = staged_ && !staged_->is_direct();
@@ -92,7 +92,9 @@ class Export : public Command {
         skipped_ = {};
     }
 
-    asio::awaitable<void> write(client::Client& client, const Output& output) {
+    asio::awaitable<void> write(client::Client& client, Context& context) {
+        const auto& output = context.output;
+        std::optional<ops::subtree::TenantPlaces> tenants;
         constexpr std::size_t kBufferBytes = 32 << 10;
         const auto unreadable = strict_ ? Unreadable::kFail : Unreadable::kSkipBelowRoot;
         ops::subtree::StateReader reader(
@@ -102,6 +104,7 @@ class Export : public Command {
         while (auto visit = co_await reader.next()) {
             if (with_position_ && !reader.position())
                 throw Failure(kFailed, "the server has no positions: --position needs zabd 0.7 or later");
+            if (!tenants) tenants = co_await tenant_places_of(context);  // the reader has caught up
             if (is_system_path(visit->path)) continue;
             if (!visit->readable) {
                 skipped_.add(visit->path);
@@ -110,6 +113,7 @@ class Export : public Command {
             const auto node = ops::subtree::found_node(std::move(*visit));
             auto object = format_.line(node, relative(node.path));
             if (!object) continue;
+            if (const auto name = tenants->tenant_at(node.path); !name.empty()) (*object)["tenant"] = name;
             if (++nodes_ == 1) (*object)["end_line"] = true;
             add_line(*object);
             if (unwritten_.size() >= kBufferBytes) co_await flush();
@@ -193,6 +197,7 @@ class Import : public Command {
             "--incomplete", [this] { options_.incomplete = ops::subtree::Incomplete::kAccept; },
             "Import what an export has, although it is cut off, has lost lines, or lacks what ACLs hid");
         counter_options(app, options_.counters);
+        leave_open_option(app, options_.leaves_open);
     }
 
     asio::awaitable<void> run(Context& context) override {
