@@ -32,7 +32,11 @@ auto bad_record(std::string why) { return failure(ErrorKind::kBadConfig, std::mo
 std::string in_quotes(std::string_view text) { return "'" + printable(text) + "'"; }
 
 Result<void> set_subtree(Tenant& tenant, std::string_view path) {
-    if (!valid_path(path)) return bad_record(in_quotes(path) + " is not a path");
+    if (!valid_path(path))
+        return bad_record(in_quotes(path) + " is not a path" +
+                          (!path.starts_with('/') ? ": a path begins with /"
+                           : path.ends_with('/')  ? ": remove the / at its end"
+                                                  : ""));
     if (path == kRootPath || is_at_or_below(path, kSystemPath))
         return bad_record("a tenant's subtree cannot be / or in /zookeeper");
     if (path.size() > kSubtreeBytesMax || std::cmp_greater(std::ranges::count(path, '/'), kSubtreeDepthMax))
@@ -42,11 +46,42 @@ Result<void> set_subtree(Tenant& tenant, std::string_view path) {
     return {};
 }
 
+/// As net/tls/subject.hpp spells one: TYPE=VALUE, joined by ',' or '+'. A backslash escapes these, and outer blanks.
+bool is_spelled_as_subject(std::string_view text) {
+    constexpr std::array<std::string_view, 9> kTypes{"CN", "C", "L", "ST", "O", "OU", "STREET", "DC", "UID"};
+    for (;;) {
+        const auto type = take_until("=", text);
+        const bool is_numeric = type.contains('.') && type.find_first_not_of("0123456789.") == std::string_view::npos;
+        if (is_numeric ? !text.starts_with('#') : std::ranges::count(kTypes, type) == 0) return false;
+        std::size_t end = 0;
+        char last = ' ';  // a backslash stands for what it escapes
+        for (; end < text.size() && text[end] != ',' && text[end] != '+'; end += last == '\\' ? 2U : 1U)
+            last = text[end];
+        if (last == ' ' || text.starts_with(' ') || end > text.size()) return false;
+        if (end == text.size()) return true;
+        text.remove_prefix(end + 1);
+    }
+}
+
+bool ends_with_permissions(std::string_view id) {
+    const auto before = id.find_last_not_of("cdrwa");
+    return before != std::string_view::npos && before + 1 < id.size() && id[before] == ':';
+}
+
 Result<wire::Id> parse_grantee(std::string_view text) {
     auto rest = text;
     const auto scheme = take_until(":", rest);
     wire::AclList list{{wire::kRead, {std::string(scheme), std::string(rest)}}};
     if (scheme == "token" && (rest == "application" || rest == "reader")) return list.front().id;
+    // A password or an IPv6 address may end so too.
+    if (ends_with_permissions(rest) &&
+        (scheme == "digest" ? rest.contains("=:") : scheme != "ip" || !normalized_acl(list, {}, {})))
+        return bad_record("an identity has no permissions at its end: remove " +
+                          in_quotes(rest.substr(rest.rfind(':'))) + ", and grant it read, write or manage");
+    if (scheme == "x509" && !is_spelled_as_subject(rest))
+        return bad_record(in_quotes(text) +
+                          " is no certificate's subject. Write it as `zabctl whoami` prints it, such as "
+                          "x509:CN=reports or x509:CN=reports,O=Example");
     if (scheme == "digest" && (wire::hides_digests(list) || !rest.ends_with('=')))
         return bad_record("a digest identity is digest:USER:HASH, with the hash and not the password");
     if (rest.empty() || !normalized_acl(list, {}, {.x509 = true, .sasl = true}))

@@ -13,6 +13,7 @@
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace zabd::core {
@@ -50,6 +51,12 @@ wire::TenantView tenant_view(const znode::Tenant& tenant, const znode::Tree& tre
 
 // --- connections -----------------------------------------------------------------------------------------------------
 
+/// What an HTTP stream or long poll waits for. nullptr: the client is none.
+const SubtreeQuery* followed_by(const Client& client) {
+    const auto* query = std::get_if<SubtreeQuery>(client.lookup.get());
+    return query && query->request.action == wire::SubtreeRequest::Action::kFollow ? query : nullptr;
+}
+
 /// One page of a pass over the connected clients, and over the watches of some of them.
 class ClientPage {
 public:
@@ -58,7 +65,7 @@ public:
                TenantAnswer& answer)
         : watches_(watches), from_(from), answer_(answer) {
         for (const auto& [id, client] : clients)
-            if (number_of(id) >= from.connection && client.session != SessionId::kNone &&
+            if (number_of(id) >= from.connection && (client.session != SessionId::kNone || followed_by(client)) &&
                 client.phase != Client::Phase::kClosing)
                 left_.emplace_back(number_of(id), &client);
         std::ranges::make_heap(left_, std::ranges::greater{});
@@ -86,6 +93,13 @@ public:
     };
     /// May count only some, and then ends the page.
     [[nodiscard]] Watched watches_of(const Client& client, std::string_view subtree) {
+        if (const auto* query = followed_by(client))
+            return znode::is_at_or_below(query->root, subtree)
+                       ? Watched{.inside = 1}
+                       : Watched{.from_above = query->request.scope.depth == wire::Depth::kAll &&
+                                                       znode::is_at_or_below(subtree, query->root)
+                                                   ? 1
+                                                   : 0};
         const auto all = watches_.count_of(client.id);
         const auto begin = continues(client) ? std::min(static_cast<std::size_t>(from_.watches), all) : 0;
         const auto some = std::min(all - begin, TenantQueries::kPageItems);
@@ -291,7 +305,8 @@ TenantAnswer TenantQueries::usage(const TenantQuestion& question, znode::Identit
         page.count(tenant->grants.size() / kGrantsPerItem);
         const auto permissions = granted_to(*tenant, client->identities);
         if (permissions == 0) continue;
-        const bool counts = (permissions & wire::kWrite) != 0 && !znode::is_operator(client->identities);
+        const bool counts =
+            !followed_by(*client) && (permissions & wire::kWrite) != 0 && !znode::is_operator(client->identities);
         if (counts && client->id != asker && !page.continues(*client)) ++answer.usage.sessions;
         answer.usage.watches += page.watches_of(*client, tenant->subtree).inside;
     }

@@ -94,7 +94,8 @@ private:
     }
 
     static std::string unreadable_text(const std::string& path) {
-        return "the ACL of " + path + " does not permit reading: add an identity with --auth, or add --exclude";
+        return "the ACL of " + path +
+               " or a tenant does not permit reading: add an identity with --auth, or add --exclude";
     }
 
     /// For a node without a file. Its parent is in now_.

@@ -240,8 +240,18 @@ asio::awaitable<Json> add(client::Client& client, const Members& members, Change
     auto usual = znode::default_tenant(wanted.name);
     const auto usual_grants = std::exchange(usual.grants, {});
     auto tenant = with_fields(std::move(usual), wanted);
+    if (const auto set = znode::set_tenant_field(tenant, "subtree", std::string(tenant.subtree)); !set)
+        throw Refusal{Kind::kInvalid, set.error().where};
     const bool has_usual_grants = tenant.grants.empty();
-    if (has_usual_grants) tenant.grants = usual_grants;
+    const auto replaces_usual = [&](const wire::Acl& grant) {
+        return grant.permissions != znode::kGrantRead || grant.id == usual_grants.front().id;
+    };
+    if (std::ranges::none_of(tenant.grants, replaces_usual)) {
+        const TenantQuestion who{};
+        const auto hello = co_await answer_of(members.one, who);
+        if (has_usual_grants || hello.server.has_x509)
+            tenant.grants.insert(tenant.grants.begin(), usual_grants.front());
+    }
     for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {
         const auto former = co_await read_record(client, tenant.name);
         if (former && !is_same(former->tenant, tenant))

@@ -30,7 +30,7 @@ struct Change {
 enum class Nodes : std::uint8_t { kRefuse, kDelete, kLeaveOpen };
 
 /// `client` is a super user's, without a chroot. Both results are the tenant, with "changed" and "warnings".
-/// Without a grant among the fields, that of znode::default_tenant() applies.
+/// Unless the fields let somebody write, the grant of znode::default_tenant() is added, if the server has mTLS.
 boost::asio::awaitable<Json> add(client::Client& client, const Members& members, Change wanted);
 boost::asio::awaitable<Json> change(client::Client& client, const Members& members, Change wanted);
 /// The result has "name", "subtree", "deleted" (a number of nodes) and "left_open".

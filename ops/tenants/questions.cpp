@@ -33,7 +33,7 @@ void add_page(TenantAnswer& sum, TenantAnswer page) {
     sum.usage.sessions += page.usage.sessions;
     sum.usage.watches += page.usage.watches;
     for (auto& client : page.clients) {
-        if (sum.clients.empty() || sum.clients.back().session != client.session) {
+        if (sum.clients.empty() || sum.clients.back().session != client.session || client.session == SessionId::kNone) {
             sum.clients.push_back(std::move(client));
             continue;
         }

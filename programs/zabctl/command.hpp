@@ -31,6 +31,8 @@ public:
     virtual void check_words(const std::vector<std::string>& /*words*/) const {}
     /// Called once, after parsing. Throws Failure or system_error.
     virtual boost::asio::awaitable<void> run(Context& context) = 0;
+    /// To explain a refusal: it needs more than reading and writing.
+    [[nodiscard]] virtual bool sets_acls() const { return false; }
 };
 
 enum class CommandUse : std::uint8_t { kAnywhere, kShellOnly };

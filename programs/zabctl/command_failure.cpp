@@ -42,7 +42,8 @@ constexpr std::array kExplanations{
                 "the server rejected the ACL for {}; the format is scheme:id:cdrwa, and the scheme auth needs --auth",
                 "Acl is not valid : {}"},
     Explanation{Errc::kQuotaExceeded, kFailed,
-                "the write would exceed the hard quota of {} or of a node above it; `listquota` shows a quota",
+                "the write would exceed the hard quota of {} or of a node above it; `tenant show` shows a tenant's "
+                "quota, and `listquota` one of `setquota`",
                 "Quota has exceeded : {}"},
     Explanation{Errc::kNoWatcher, kFailed, "this session has no such watch on {}",
                 "KeeperErrorCode = No such watcher for {}"},
@@ -75,7 +76,9 @@ constexpr std::array kExplanations{
     Explanation{Errc::kSnapshotLost, kCannotConnect, "the read of {} was interrupted; try again"},
     Explanation{Errc::kClosed, kCannotConnect, "connection closed during the request for {}"},
     Explanation{Errc::kOperationTimeout, kTimeout, "no reply for {} within --timeout; a write may have been applied"},
-    Explanation{Errc::kNotSent, kTimeout, "no connection for the request for {} within --timeout; nothing was sent"},
+    Explanation{Errc::kNotSent, kTimeout,
+                "no connection for the request for {} within --timeout; nothing was sent. If a limit on sessions has "
+                "ended the session, the server's log says so"},
 };
 
 Failure bad_arguments(const std::string& path) {
@@ -129,8 +132,9 @@ Failure failure_of(const boost::system::error_code& error, const std::string& wh
     for (const auto& [errc, code, text, zkcli] : kExplanations) {
         if (error != errc) continue;
         const auto message = fmt::format(fmt::runtime(text), place);
-        return zkcli.empty() ? Failure(code, message)
-                             : Failure(code, message, {fmt::format(fmt::runtime(zkcli), place)});
+        if (zkcli.empty()) return {code, message};
+        const Failure failure(code, message, {fmt::format(fmt::runtime(zkcli), place)});
+        return error == Errc::kNoAuth ? failure.refused_at(where, message) : failure;
     }
     return {kFailed, fmt::format("{}: {}", place, error.message())};
 }

@@ -33,12 +33,27 @@ public:
     [[nodiscard]] const ZkCli* zkcli() const { return zkcli_.get(); }
     /// The same failure with a more exact message.
     [[nodiscard]] Failure reworded(const std::string& message) const {
-        return zkcli_ ? Failure(code_, message, *zkcli_) : Failure(code_, message);
+        auto same = *this;
+        static_cast<std::runtime_error&>(same) = std::runtime_error(message);
+        return same;
+    }
+
+    /// Of a NoAuth, which does not say whether an ACL or a tenant has refused.
+    struct Refused {
+        std::string path;
+        std::string blame;  // the part of the message that supposes an ACL
+    };
+    [[nodiscard]] const Refused* refused() const { return refused_.get(); }
+    [[nodiscard]] Failure refused_at(std::string path, std::string blame) const {
+        auto same = *this;
+        same.refused_ = std::make_shared<const Refused>(Refused{std::move(path), std::move(blame)});
+        return same;
     }
 
 private:
     ExitCode code_;
     std::shared_ptr<const ZkCli> zkcli_;  // shared, so that a copy never throws
+    std::shared_ptr<const Refused> refused_;
 };
 
 /// `where` is the path of the request, or empty.

@@ -44,7 +44,11 @@ asio::awaitable<HostAnswer> ask_host(Context& context, client::Host host, wire::
         result = co_await ask_connected(client, question);
     } catch (const boost::system::system_error& failed) {
         if (failed.code() == asio::error::operation_aborted) throw;
-        result.why = fmt::format("{} does not answer: {}", text_of(host), failed.code().message());
+        // The texts of these two warn of a write that may have been applied.
+        const bool is_silent =
+            failed.code() == client::Errc::kOperationTimeout || failed.code() == client::Errc::kConnectionLoss;
+        result.why =
+            fmt::format("{} does not answer{}", text_of(host), is_silent ? "" : ": " + failed.code().message());
     } catch (const ops::tenants::Refusal& refusal) {
         result.why = refusal.message;
     }

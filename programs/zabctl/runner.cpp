@@ -1,9 +1,16 @@
 #include "programs/zabctl/runner.hpp"
 
 #include "client/completion.hpp"
+#include "ops/tenants/questions.hpp"
 #include "recipes/subtree/failure.hpp"
+#include "znode/path.hpp"
 
 #include <boost/system/system_error.hpp>
+#include <fmt/format.h>
+
+#include <chrono>
+#include <string>
+#include <vector>
 
 namespace zabd::zabctl {
 namespace {
@@ -29,6 +36,44 @@ asio::awaitable<void> run(Context& context, Command& command) {
         co_await print_first_event(context);
 }
 
+/// Asks as `can` does. A tenant's levels include each other, so the lowest one that is refused explains the failure.
+asio::awaitable<void> name_tenants_rule(Context& context, Failure& failure, bool sets_acls) {
+    const auto refused = *failure.refused();
+    const bool is_own = znode::is_at_or_below(refused.path, znode::kSystemPath);
+    ops::tenants::AccessQuestion question;
+    question.path = is_own ? refused.path : with_chroot(context, refused.path);
+    auto* client = co_await context.root_client();
+    const auto ask = ops::tenants::asking(*client);
+    std::vector<std::string> operations(1, "read");
+    operations.emplace_back(sets_acls ? "admin" : "write");
+    for (const auto& operation : operations) {
+        question.operation = operation;
+        const auto answer = co_await ops::tenants::can(ask, question);
+        if (answer.at("allowed") == true) continue;
+        const auto rule = answer.at("rule").get<std::string>();
+        if (rule.starts_with("the ACL")) co_return;
+        std::string message = failure.what();
+        const auto named =
+            fmt::format("no access to {} for this client: {}; `whoami` shows its identities", refused.path, rule);
+        const auto blame = message.find(refused.blame);
+        failure = failure.reworded(blame == std::string::npos ? message + "; " + named
+                                                              : message.replace(blame, refused.blame.size(), named));
+        co_return;
+    }
+}
+
+/// It stays as it is if the server cannot tell, as ZooKeeper cannot.
+Failure explained(EventLoop& loop, Context& context, const Command& command, Failure failure) {
+    constexpr std::chrono::seconds kPatience{3};
+    if (!failure.refused() || !znode::valid_path(failure.refused()->path) || context.output.zkcli()) return failure;
+    try {
+        loop.complete_within(kPatience, name_tenants_rule(context, failure, command.sets_acls()));
+    } catch (...) {
+        return failure;
+    }
+    return failure;
+}
+
 }  // namespace
 
 int run_invocation(EventLoop& loop, Context& context, const Invocation& invocation) {
@@ -38,7 +83,8 @@ int run_invocation(EventLoop& loop, Context& context, const Invocation& invocati
     try {
         loop.complete(run(context, *invocation.command));
     } catch (...) {
-        context.exit_code = context.output.failure(failure_of(std::current_exception()));
+        const auto failure = explained(loop, context, *invocation.command, failure_of(std::current_exception()));
+        context.exit_code = context.output.failure(failure);
     }
     return context.exit_code;
 }

@@ -17,7 +17,8 @@ void SkippedNodes::add(std::string path) {
 std::string SkippedNodes::text() const {
     const auto more = count_ > first_.size() ? fmt::format(" and {} more", count_ - first_.size()) : std::string();
     return fmt::format(
-        "nodes whose ACL does not permit reading: {}{}; --auth scheme:credentials or `addauth` adds an identity",
+        "nodes whose ACL or tenant does not permit reading: {}{}; --auth scheme:credentials or `addauth` adds an "
+        "identity",
         fmt::join(first_, ", "), more);
 }
 

@@ -11,7 +11,7 @@ class SkippedNodes {
 public:
     void add(std::string path);
     [[nodiscard]] bool empty() const { return count_ == 0; }
-    /// "nodes whose ACL does not permit reading: ...", with the remedy.
+    /// "nodes whose ACL or tenant does not permit reading: ...", with the remedy.
     [[nodiscard]] std::string text() const;
     /// If there are such nodes, throws Failure (kNotAllowed) that names them.
     void report() const;

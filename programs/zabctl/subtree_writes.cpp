@@ -57,14 +57,16 @@ recipes::subtree::Supervision shown_in(Progress& progress) {
 }
 
 Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) {
-    const auto usual = failure_of(client::for_handler(stopped.error), stopped.path);
+    auto usual = failure_of(client::for_handler(stopped.error), stopped.path);
     auto why = stopped.why.empty() ? usual.what() : stopped.why;
     if (stopped.error == client::Errc::kNoNode && verb == "imported")
         why =
             "the parent of " + stopped.path + R"( is missing; parents come first, beginning with the root {"path":""})";
     if (stopped.error == client::Errc::kNotEmpty) why = stopped.path + " got a new child meanwhile";
-    if (stopped.error == client::Errc::kNoAuth && stopped.why.empty())
+    if (stopped.error == client::Errc::kNoAuth && stopped.why.empty()) {
         why += "; to create or delete a node, the ACL of its parent counts";
+        usual = usual.refused_at(stopped.path, why);
+    }
     if (stopped.error == client::Errc::kNodeExists && verb == "imported") why += " (see --existing)";
     if (stopped.error == client::Errc::kNodeExists && verb == "moved" && stopped.why.empty())
         why += " (after an interrupted move by zabctl 0.6.0 or earlier, it may have the only copy of some nodes)";

@@ -46,15 +46,22 @@ std::string reason_text(const core::Event& event, Zxid applied, bool member) {
                               : "If this server has lost data or runs on an old backup, restart the client");
 }
 
+/// With the command that shows it. The Limiter names a tenant's rules with blanks, which no other rule's name has.
+std::string limit_rule_text(const std::string& name) {
+    const auto blank = name.rfind(' ');
+    return fmt::format("the rule {} (zabctl {})", name,
+                       blank == std::string::npos ? "limits" : "tenant show" + name.substr(blank));
+}
+
 /// `detail` is escaped already.
 std::string consequence_of(Limit limit, const std::string& detail) {
     switch (limit) {
         using enum Limit;
         case kRequests:
-        case kBytes: return fmt::format("it is throttled by the rule {} (zabctl limits)", detail);
-        case kSessions: return fmt::format("its new session is ended by the rule {} (zabctl limits)", detail);
+        case kBytes: return "it is throttled by " + limit_rule_text(detail);
+        case kSessions: return "its new session is ended by " + limit_rule_text(detail);
         case kWatches:
-        case kEphemerals: return fmt::format("its request is refused by the rule {} (zabctl limits)", detail);
+        case kEphemerals: return "its request is refused by " + limit_rule_text(detail);
         case kSoftQuota: return fmt::format("its write to {} exceeds a quota, and is allowed", detail);
         case kHardQuota: return fmt::format("its write to {} exceeds a hard quota, and is refused", detail);
         case kSequenceCounter:

@@ -147,7 +147,13 @@ def test_a_refused_record_has_its_reason_and_writes_nothing(operator, root, name
     before = root.get_children(RECORDS), root.get_children("/"), root.get(f"{RECORDS}/{name}")
     for words, reason in (
             (("add", "inner", "--subtree", f"/{name}/a", *GRANTS), f"overlaps /{name} of the tenant {name}"),
-            (("add", "zookeeper", *GRANTS), "cannot be / or in /zookeeper"),
+            (("add", "zookeeper", *GRANTS), "zabctl: a tenant's subtree cannot be / or in /zookeeper"),
+            (("add", "new", "--subtree", "/teams/a/", *GRANTS), "remove the / at its end"),
+            *((("add", "new", *GRANTS, "--read", "x509:" + subject), "such as x509:CN=reports")
+              for subject in ("cn=a", "/CN=a", "CN=", "a", "CN=a, O=b", "CN=a ,O=b", "CN= a", "CN=a,", "CN=a\\",
+                              "CN=a,emailAddress=a@b")),
+            *((("change", name, "--read", one + ":r"), "no permissions at its end: remove ':r'")
+              for one in ("x509:CN=a", "sasl:a", "ip:10.0.0.1", "world:anyone", "token:reader", identity("cat"))),
             (("add", "a/b", *GRANTS), "is not a name"),
             (("add", "new"), "no mTLS, so no client could be x509:CN=new: name the team with --manage"),
             (("add", "new", "--manage", "digest:ann:password"), "with the hash and not the password"),
@@ -174,6 +180,21 @@ def test_by_default_the_certificate_of_that_name_manages_the_subtree(tmp_path):
         assert team("--json", "tenant", "show", "billing").json["grants"] == [
             {"identity": "x509:CN=billing", "level": "manage"}]
         assert is_closed(server, "/billing/a")
+        assert team("--json", "tenant", "show").json["name"] == "billing"
+
+        operator = zabctl(server.address, *SUPER)
+        for _ in range(2):
+            assert "managed by x509:CN=pay" in operator("tenant", "add", "pay", "--read", "x509:CN=billing").out
+        assert "Nobody but operators manages it" in operator("tenant", "add", "a", "--write", "x509:CN=b").out
+        assert "or may write" in operator("tenant", "add", "c", "--read", "x509:CN=c").out
+        assert "2 tenants" in team("tenant", "show", code=USAGE).err
+
+
+def test_every_spelling_of_an_identity_gets_its_grant(operator, name):
+    ids = [r"x509:CN=role\=pay,O=Shop \#1", "x509:UID=7+CN=app,DC=a", r"x509:CN=\ a\, b\ ,STREET=c", "ip:fe80::a",
+           "x509:1.2.840.113549.1.9.1=#1603614062,CN=host:1", "sasl:ward"]
+    added = operator("--json", "tenant", "add", name, *(word for one in ids for word in ("--read", one))).json
+    assert [grant["identity"] for grant in added["grants"]] == ids
 
 
 def test_a_development_server_needs_no_credentials(tmp_path):
@@ -290,6 +311,7 @@ def test_a_member_that_does_not_answer_needs_a_confirmation(tmp_path):
             assert f"server {lost} are missing" in operator("tenant", "add", name, *GRANTS, code=FAILED).err
             operator("tenant", "add", name, *GRANTS, "--yes")
             assert [one["server"] for one in operator("--json", "tenant", "show", name).json["missing"]] == [lost]
+            assert "applied" not in operator("tenant", "show", name).err
 
 
 # --- list, show and change ---
@@ -400,6 +422,43 @@ def test_no_write_of_the_team_survives_the_deletion_of_its_nodes(operator, serve
             removed.set()
             writer.join()
     assert not exists(root, top) and not exists(root, f"{RECORDS}/{name}")
+
+
+# --- refusals ---
+
+def test_a_refusal_names_the_tenant_only_if_it_decides(server, root, name, tmp_path):
+    top, file = f"/{name}", tmp_path / "export"
+    operator_of(server, "client port")("tenant", "add", name, *GRANTS)
+    root.create(top + "/a")
+    root.create(top + "/closed", acl=[make_acl("digest", digest("ann:ann"), all=True)])
+    file.write_text(zabctl(server.address, *SUPER)("export", top + "/a").out)
+    reads = [(verb, top + "/a") for verb in ("get", "ls", "stat", "tree", "watch", "export", "getAcl", "du")]
+    writes = [("create", top + "/b"), ("set", top + "/a", "x"), ("delete", top + "/a"), ("deleteall", top + "/a"),
+              ("multi", "delete", top + "/a"), ("import", top + "/b", "-f", file), ("lock", top + "/a", "--", "true")]
+    for user, level, commands in (("other", "read", reads + writes), ("cat", "write", writes),
+                                  ("ben", "manage", [("setAcl", top, "world:anyone:r")])):
+        for words in commands:
+            said = zabctl(server.address, *login(user))(*words, code=NOT_ALLOWED).err
+            assert f"the tenant {name} gives it no {level} grant" in said and "the ACL" not in said, (user, words)
+    assert "no write grant" in zabctl(server.address + top, *login("cat"))("set", "/a", "x", code=NOT_ALLOWED).err
+    ben = zabctl(server.address, *login("ben"))
+    for words in (("get", top + "/closed"), ("create", top + "/closed/a")):
+        assert f"the ACL of {top}/closed" in ben(*words, code=NOT_ALLOWED).err
+    assert "no manage grant" in ben("can", "manage", top, code=NOT_ALLOWED).out
+
+
+def test_a_tenants_limits_point_to_its_commands(server, name):
+    operator, ben = operator_of(server, "client port"), zabctl(server.address, *login("ben"))
+    operator("tenant", "add", name, *GRANTS, "--quota-nodes", "1")
+    assert "`tenant show`" in ben("create", f"/{name}/a", code=FAILED).err
+    assert f"`tenant change {name}`" in operator("setquota", "-N", "5", f"/{name}").err
+    operator("tenant", "change", name, "--sessions", "1")
+    with kazoo(server, "ben") as first:
+        first.get(f"/{name}")
+        second = subprocess.run([binary(), "--server", server.address, "--timeout", "2s", *login("ben"), "get", "/"],
+                                capture_output=True, text=True, timeout=SECONDS)
+    assert second.returncode != OK and "a limit on sessions" in second.stderr
+    eventually(lambda: f"sessions of tenant {name} (zabctl tenant show {name})" in server.log_text())
 
 
 # --- can ---

@@ -273,6 +273,13 @@ def test_waits_and_streams_end_when_the_grant_is_revoked(member, new_team):
             team.asking(member, f"changes{team.top}", STREAM) as changes, \
             team.asking(member, f"events?path={team.top}") as names:
         await_waiting(member, 5)
+
+        def shut_out():
+            answer = member.http("POST", f"/api/v1/tenants/{team.name}", body={"revoke": [team.identity]})
+            assert refusal(answer) == (409, "Unconfirmed")
+            return [(one["session"], team.identity in one["identities"]) for one in answer.json()["clients"]]
+
+        eventually(lambda: shut_out() == [("0x0", True)] * 5)
         set_tenant(member, team.name)
         put(member, team.top, "later")
         for poll in (of_node, of_subtree, of_changes):

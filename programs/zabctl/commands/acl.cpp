@@ -39,6 +39,8 @@ class SetAcl : public Command {
     bool recursive_ = false;
     std::size_t nodes_ = 0;  // that have the new ACL
 
+    [[nodiscard]] bool sets_acls() const override { return true; }
+
     void declare(CLI::App& app) override {
         path_argument(app, path_);
         app.add_option("acl", words_, "New ACL as scheme:id:cdrwa,...")->type_name("ACL")->required();

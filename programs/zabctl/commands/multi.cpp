@@ -82,8 +82,10 @@ Failure failure_of_part(const boost::system::error_code& error, const std::vecto
     for (std::size_t i = 0; i < std::min(results.size(), parts.size()); ++i) {
         if (!results[i].error || results[i].error == client::Errc::kRuntimeInconsistency) continue;
         const auto failure = parts[i].explain(results[i].error);
-        return {failure.code(), fmt::format("{}operation {} ({}): {}; nothing was applied", parts[i].place, i + 1,
-                                            parts[i].name, failure.what())};
+        const Failure told(failure.code(), fmt::format("{}operation {} ({}): {}; nothing was applied", parts[i].place,
+                                                       i + 1, parts[i].name, failure.what()));
+        const auto* refused = failure.refused();
+        return refused ? told.refused_at(refused->path, refused->blame) : told;
     }
     return error == client::Errc::kBadArguments ? Failure(kFailed, "multi: invalid arguments")
                                                 : failure_of(error, "multi");

@@ -20,11 +20,9 @@ namespace {
 
 /// The ACL of the parent decides about creating and deleting a node.
 Failure failure_of_child(const boost::system::error_code& error, const std::string& path) {
-    const auto usual = failure_of(error, path);
-    return error == client::Errc::kNoAuth
-               ? usual.reworded(
-                     failure_of(error, fmt::format("{}, the parent of {},", recipes::parent_of(path), path)).what())
-               : usual;
+    if (error != client::Errc::kNoAuth) return failure_of(error, path);
+    const auto of_parent = failure_of(error, fmt::format("{}, the parent of {},", recipes::parent_of(path), path));
+    return failure_of(error, path).reworded(of_parent.what()).refused_at(path, of_parent.what());
 }
 
 bool reads_as_acl(std::string_view text) {

@@ -1,5 +1,6 @@
 #include "base/number.hpp"
 #include "client/as_value.hpp"
+#include "ops/tenants/questions.hpp"
 #include "programs/zabctl/command.hpp"
 #include "programs/zabctl/ensemble_status.hpp"
 #include "programs/zabctl/reply_text.hpp"
@@ -153,6 +154,23 @@ asio::awaitable<bool> ensemble_has_tenants(client::Client& client) {
     co_return records && records->num_children > 0;
 }
 
+asio::awaitable<void> mention_tenants_quota(const Output& output, client::Client& client, const std::string& path) {
+    const bool has_tenants = co_await ensemble_has_tenants(client);
+    if (!has_tenants) co_return;
+    const auto ask = ops::tenants::asking(client);
+    try {
+        const auto listed = co_await ops::tenants::list(ask);
+        for (const auto& tenant : listed.at("tenants"))
+            if (tenant.at("subtree") == path)
+                output.warning(
+                    fmt::format("`tenant show` does not show this quota. The tenant has its own, which "
+                                "`tenant change {}` sets with --quota-nodes and --quota-bytes",
+                                tenant.at("name").get<std::string>()));
+    } catch (const ops::tenants::Refusal&) {
+        co_return;  // the server knows no tenants
+    }
+}
+
 bool anybody_may_create(const client::AclList& acl) {
     return std::ranges::any_of(acl, [](const client::Acl& entry) {
         return entry.id.scheme == "world" && (entry.permissions & wire::kCreate) != 0;
@@ -221,6 +239,7 @@ class SetQuota : public Command {
         co_await write(*client, path);
         const auto usage = co_await read_quota(*client, stats_path(path));
         if (usage) warn_if_exceeded(context.output, wanted_, *usage);
+        if (!context.output.zkcli()) co_await mention_tenants_quota(context.output, *client, path);
         context.output.show({{"path", path_}, {"limits", quota_json(wanted_)}});
     }
 

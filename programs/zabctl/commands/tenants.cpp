@@ -189,6 +189,7 @@ std::string shut_out_table(Json clients) {
                 client[use] = fmt::format("{}{} s ago", client.at("certain") == true ? "" : "perhaps ",
                                           ms.get<std::int64_t>() / 1000);
         if (client.at("server") == 0) client.erase("server");
+        if (client.at("session") == hex(SessionId::kNone)) client["session"] = "HTTP";
     }
     return json_table(clients, {{"server", "SERVER"},
                                 {"session", "SESSION"},
@@ -235,7 +236,7 @@ class TenantCommand : public Command {
         identities("write", "Let it read and write");
         identities("manage",
                    "Let it also set ACLs, and see audit records and past states (default of add, without "
-                   "other grants: x509:CN=NAME)");
+                   "--write or --manage: x509:CN=NAME)");
         identities("revoke", "change: remove the grant of this identity");
         const auto limit = [&](const std::string& key, const char* type, const std::string& help) {
             app.add_option("--" + key, limits_[key], help)->type_name(type);
@@ -276,7 +277,7 @@ class TenantCommand : public Command {
 
     void check_usage(const Context& context) const {
         const bool sets = action_ == "add" || action_ == "change";
-        if (change_.name.empty() != (action_ == "list"))
+        if (action_ != "show" && change_.name.empty() != (action_ == "list"))
             throw Failure(kUsage, "usage: tenant list, or tenant show|add|change|remove NAME");
         if (!sets && (!change_.fields.empty() || change_.confirmed))
             throw Failure(kUsage, "grants, limits, --subtree and --yes are for tenant add and tenant change");
@@ -291,7 +292,7 @@ class TenantCommand : public Command {
 
     [[nodiscard]] std::string url() const { return "/api/v1/tenants/" + url_value(change_.name); }
 
-    static asio::awaitable<void> list(Context& context, const TenantRoute& route) {
+    static asio::awaitable<Json> visible_tenants(const TenantRoute& route) {
         auto tenants = Json::array();
         for (Json next = ""; next.is_string();) {
             auto asked = route.client
@@ -301,10 +302,22 @@ class TenantCommand : public Command {
             for (auto& tenant : page.at("tenants")) tenants.push_back(std::move(tenant));
             next = page.at("next");
         }
+        co_return tenants;
+    }
+
+    static asio::awaitable<void> list(Context& context, const TenantRoute& route) {
+        const auto tenants = co_await visible_tenants(route);
         context.output.show(tenants, tenants.empty() ? "no tenants that you may see" : tenants_table(tenants));
     }
 
-    asio::awaitable<void> show(Context& context, const TenantRoute& route) const {
+    asio::awaitable<void> show(Context& context, const TenantRoute& route) {
+        if (change_.name.empty()) {
+            const auto tenants = co_await visible_tenants(route);
+            if (tenants.size() != 1)
+                throw Failure(kUsage,
+                              fmt::format("you may see {} tenants, so name one: tenant show NAME", tenants.size()));
+            change_.name = plain(tenants.front().at("name"));
+        }
         auto asked = route.client ? ops::tenants::show(route.members, change_.name) : http_get(route.http, url());
         const auto tenant = co_await std::move(asked);
         context.output.show(tenant, tenant_text(tenant));
@@ -363,6 +376,12 @@ class TenantCommand : public Command {
         const auto* verb = tenant.at("changed") == false ? "unchanged:" : action_ == "add" ? "added" : "changed";
         auto text = fmt::format("{} the tenant {}, with the subtree {}", verb, change_.name,
                                 one_line(plain(tenant.at("subtree"))));
+        std::map<std::string, std::vector<std::string>> holders;  // by level
+        for (const auto& grant : tenant.at("grants"))
+            holders[plain(grant.at("level"))].push_back(one_line(plain(grant.at("identity"))));
+        text += holders.contains("manage") ? fmt::format("\nIt is managed by {}", fmt::join(holders["manage"], " and "))
+                : holders.contains("write") ? "\nNobody but operators manages it"
+                                            : "\nNobody but operators manages it, or may write in it";
         const auto is_usual = [&](const Json& grant) { return grant.at("identity") == "x509:CN=" + change_.name; };
         if (const auto& grants = tenant.at("grants");
             action_ == "add" && std::any_of(grants.begin(), grants.end(), is_usual))
@@ -400,9 +419,10 @@ class Can : public Command {
     std::string http_;
 
     void declare(CLI::App& app) override {
-        app.add_option("operation", question_.operation, "read, write (set the data), create, delete or admin (setAcl)")
+        app.add_option("operation", question_.operation,
+                       "read, write (set the data), create, delete, or admin (setAcl), also called manage")
             ->type_name("{read,write,create,delete,admin}")
-            ->check(CLI::IsMember({"read", "write", "create", "delete", "admin"}).description(""))
+            ->check(CLI::IsMember({"read", "write", "create", "delete", "admin", "manage"}).description(""))
             ->required();
         path_argument(app, question_.path);
         app.add_option("--as", question_.identities,
@@ -421,6 +441,7 @@ class Can : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         require_valid_path(question_.path);
+        if (question_.operation == "manage") question_.operation = "admin";
         const auto path = std::exchange(question_.path, with_chroot(context, question_.path));
         try {
             const auto needs = question_.identities.empty() ? Needs::kOwnView : Needs::kWidestView;

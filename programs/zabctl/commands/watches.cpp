@@ -140,8 +140,8 @@ class WatchCommand : public Command {
         if (shown.position) printed_ = shown.position;
         seen_ += event.type == EventType::kState ? 0 : 1;
         if (!shown.readable)
-            output.warning(
-                fmt::format("the ACL of {} does not permit reading, so only its deletion will be shown", event.path));
+            output.warning(fmt::format(
+                "the ACL of {} or a tenant does not permit reading, so only its deletion will be shown", event.path));
         if (event.type == EventType::kState && event.state == client::State::kConnected && !printed_)
             output.message("zabctl: reconnected; events in between were missed");
     }

@@ -77,7 +77,7 @@ asio::awaitable<void> release_in_time(const client::Client& client, asio::awaita
         if (released) co_return;
     } catch (const boost::system::system_error& error) {
         if (error.code() != client::Errc::kNoAuth) throw;
-        cause = fmt::format("the ACL of the {} does not permit its release", what);
+        cause = fmt::format("the ACL of the {} or a tenant does not permit its release", what);
     }
     context.output.message(fmt::format("zabctl: {}; the {} ends with the session", cause, what));
 }
