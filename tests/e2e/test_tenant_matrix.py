@@ -26,7 +26,7 @@ TEXT = {"format": "text", "value": "new"}
 # certificates. The anonymous caller is a monitor, and the viewer has the token of the role reader.
 OWNER, READS, NEIGHBOUR, ANONYMOUS, VIEWER, ADMIN = "owner", "reader", "neighbour", "anonymous", "viewer", "operator"
 STRANGERS = NEIGHBOUR, ANONYMOUS, VIEWER
-NOBODY = frozenset()
+NOBODY: set[str] = set()
 ADMITTED = {OWNER, READS, ADMIN}
 MANAGERS = {OWNER, ADMIN}
 TEAMS = {OWNER, READS, NEIGHBOUR}

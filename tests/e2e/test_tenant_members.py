@@ -99,8 +99,9 @@ def test_a_restore_has_the_tenants_of_its_moment(tmp_path: pathlib.Path) -> None
         remove(server)
         await_archived(server, archive)
     zabd("verify", archive)
-    for name, source, has_tenant in (("backup", [backups], True), ("moment", [archive, "--zxid", hex(guarded)], True),
-                                     ("end", [archive], False)):
+    sources: dict[str, list] = {"backup": [backups], "moment": [archive, "--zxid", hex(guarded)], "end": [archive]}
+    for name, source in sources.items():
+        has_tenant = name != "end"
         restored = harness.zabd(tmp_path / name, SETTINGS)
         zabd("restore", "--to", restored.data_dir, "--from", *source)
         assert is_marked(restored) == has_tenant

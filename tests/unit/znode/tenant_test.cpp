@@ -16,8 +16,8 @@ TEST_CASE("a tenant's record reads the same however its lines end", "[tenant]") 
         "subtree=/a b\nmanage=x509:CN=Ann B,O=A=B\nread=ip:10.0.0.0/8\nrequests=5\nquota-bytes=0\n";
     const auto text =
         GENERATE(std::string(clean), "\xef\xbb\xbf" + clean,
-                      std::string("# ours\r\nsubtree = /a b \r\n\r\nread=x509:CN=Ann B,O=A=B\r\nread=ip:10.0.0.0/8\r\n"
-                                  "manage=x509:CN=Ann B,O=A=B\r\nwatches=1\nwatches=none\nquota-bytes=0\nrequests=5"));
+                 std::string("# ours\r\nsubtree = /a b \r\n\r\nread=x509:CN=Ann B,O=A=B\r\nread=ip:10.0.0.0/8\r\n"
+                             "manage=x509:CN=Ann B,O=A=B\r\nwatches=1\nwatches=none\nquota-bytes=0\nrequests=5"));
     const auto [tenant, fault] = parse_tenant("a", text);
     CHECK(fault == std::nullopt);
     CHECK(text_of(tenant) == clean);
