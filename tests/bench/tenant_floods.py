@@ -40,7 +40,6 @@ class Flood:
     title: str
     requests: list[bytes]       # that each connection keeps sending
     refused: bool = False
-    within_limits: bool = True
 
 
 _WRITE = request(Op.SET_DATA, wire.set_data(SMALL_NODE, VALUE))
@@ -51,8 +50,7 @@ FLOODS = {
     "large-reads": Flood("reads of 200 KB", [request(Op.GET_DATA, wire.get_data(LARGE_NODE))] * 2),
     "writes": Flood("writes of 100 B", [_WRITE] * 32),
     "watches": Flood("watches, and writes that fire them", [_WATCH, _WRITE] * 16),
-    "refused": Flood("refused reads and writes", _REFUSED, refused=True),
-    "unpaced": Flood("the same without any limit", _REFUSED * 16, refused=True, within_limits=False),
+    "refused": Flood("refused reads and writes", _REFUSED * 16, refused=True),
 }
 
 
@@ -88,7 +86,7 @@ def add_tenants(server: harness.Server, limits: str) -> None:
             link.result(Op.CREATE, wire.create(path, data))
 
 
-def keep_flooding(address: tuple[str, int], flood: Flood, rate: int, control: Connection) -> None:
+def keep_flooding(address: tuple[str, int], flood: Flood, control: Connection) -> None:
     """Reports when its first burst is over, and at the next message the requests and seconds since then."""
     heavy = HeavyClients(address, SECONDS)
     clients = heavy.open(CONNECTIONS)
@@ -105,8 +103,6 @@ def keep_flooding(address: tuple[str, int], flood: Flood, rate: int, control: Co
             for client in clients:
                 client.errors.clear()
             sent += batch
-            if flood.refused and flood.within_limits:
-                time.sleep(max(0, began + sent / rate - time.monotonic()))
         return sent, time.monotonic() - began
 
     send(BURST_SECONDS)
@@ -133,7 +129,7 @@ def measure(link: wire.RawConnection, seconds: float, samples: Samples) -> None:
 def measure_beside(flood: Flood, link: wire.RawConnection, options: argparse.Namespace, samples: Samples) -> None:
     ours, theirs = multiprocessing.Pipe()
     neighbour = multiprocessing.Process(target=keep_flooding, daemon=True,
-                                        args=(link.socket.getpeername(), flood, options.requests, theirs))
+                                        args=(link.socket.getpeername(), flood, theirs))
     neighbour.start()
     theirs.close()
     ours.recv()
@@ -154,7 +150,7 @@ def line(flood: Flood, beside: Samples, alone: Samples) -> str:
     met = all(ms <= RATIO_MAX * usual for ms, usual in pairs)
     cells = [flood.title, f"{beside.flood_requests / beside.flood_seconds:,.0f}",
              *(f"{ms:.2f} ({ms / usual:.1f} x)" for ms, usual in pairs),
-             "-" if not flood.within_limits else "yes" if met else "**no**"]
+             "yes" if met else "**no**"]
     return f"| {' | '.join(cells)} |"
 
 
