@@ -173,7 +173,8 @@ bool AclInheritance::handle_lookup(std::error_code error, std::string_view body)
     } else {
         auto reply = wire::decoded<wire::AclReply>(body);
         if (!reply) return false;
-        parents_.emplace(std::move(path), reply->acl.empty() ? open_acl() : std::move(reply->acl));  // empty: Keeper
+        if (reply->acl.empty()) reply->acl = open_acl();  // as from Keeper
+        parents_.emplace(std::move(path), std::move(reply->acl));
     }
     return true;
 }

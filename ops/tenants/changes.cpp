@@ -11,6 +11,7 @@
 #include "znode/tenant.hpp"
 
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -307,7 +308,8 @@ asio::awaitable<Json> remove(client::Client& client, const Members& members, std
         if (!subtree.empty()) top = co_await client.exists(subtree);
         const bool is_used = top && (top->num_children != 0 || top->data_length != 0);
         if (is_used && nodes == Nodes::kRefuse)
-            throw Refusal{Kind::kNotEmpty, subtree + " has nodes or data, which the tenant " + name + " protects"};
+            throw Refusal{Kind::kNotEmpty,
+                          fmt::format("{} has nodes or data, which the tenant {} protects", subtree, name)};
         if (is_used && nodes == Nodes::kDelete) {
             const auto count = co_await delete_nodes(client, members, record, bounds, supervision);
             deleted += count.value_or(0);

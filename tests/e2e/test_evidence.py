@@ -1,5 +1,6 @@
 """A server that starts heeds its archive, and data beside its directory."""
 
+import os
 import shutil
 
 import pytest
@@ -175,5 +176,5 @@ def test_a_first_start_does_without_its_archive(tmp_path):
 def test_a_first_start_grants_locks_before_it_has_created_the_archive_beside_its_data(tmp_path):
     with harness.zabd(tmp_path, {"zabd.archive.directory": tmp_path / "archive"}) as server:
         assert server.data_dir.parent == tmp_path
-        zabctl(server, "lock", "/job", "--", "true")
+        harness.run(os.environ["ZABCTL_BINARY"], "--server", server.address, "lock", "/job", "--", "true")
         assert "could not be read" not in server.log_text()
