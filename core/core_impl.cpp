@@ -171,6 +171,11 @@ void CoreImpl::on(const RotateKey& rotate, Outputs& out) {
     if (may_reap()) submit_reaping("/zookeeper", out);
 }
 
+void CoreImpl::on(const FileTokensRead& read, Outputs&) {
+    pipeline_.set_file_tokens(*read.tokens);
+    clients_.credentials().doubt_all();
+}
+
 // --- peers -----------------------------------------------------------------------------------------------------------
 
 void CoreImpl::on(const Inherited& inherited, Outputs& out) {
@@ -291,15 +296,17 @@ void CoreImpl::run_follow_ups(Outputs& out) {
     role_.note_election();
     first_tenants_.propose_if_due(out);
     clients_.handshakes().detect_key_rotation(out);
-    read_barriers_.submit(out);
     do {
+        for (const auto login : clients_.authentication().take_unchecked()) read_barriers_.add(login);
+        read_barriers_.submit(out);
         router_.leader().handle_deferred(out);
         clients_.handshakes().handle_revalidations(out);
         clients_.order().release_syncs(out);
         router_.leader().answer_learners(out);
         clients_.handshakes().resume_waiting(out);
+        read_barriers_.release(out,
+                               [&](ConnectionId login, bool passed) { clients_.finish_login(login, passed, out); });
     } while (clients_.serve_woken_clients(out));
-    read_barriers_.release(out);
     router_.leader().note_requests_handled();
     clients_.release_closed(out);
 }

@@ -74,6 +74,8 @@ struct CoreImpl {
     void on(const PlaintextPort& port, Outputs&) { election_.on(port); }
     // The operator.
     void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
+    void on(const FileTokensRead& read, Outputs& out);
+    void on(const CredentialUsed& used, Outputs&) { clients_.credentials().note_use(used.fingerprint, *used.use); }
     void on(const RotateKey& rotate, Outputs& out);
     void on(const StepDown& request, Outputs& out) { pipeline_.step_zab(request, out); }
 

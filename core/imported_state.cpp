@@ -76,7 +76,7 @@ std::size_t ImportedState::begin_timeline(Zxid zxid) {
 }
 
 void ImportedState::refresh_quota_statistics() {
-    auto& [acls, tree, quotas, tenants] = *state_;
+    auto& [acls, tree, quotas, tenants, credentials] = *state_;
     const auto* quota_root = tree.find(znode::kQuotaPath);
     if (quota_root == nullptr) return;
     std::vector<std::string> paths;

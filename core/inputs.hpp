@@ -6,9 +6,11 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/credential_use.hpp"
 #include "core/groups.hpp"
 #include "core/inspect/tree_query.hpp"
 #include "zab/events.hpp"
+#include "znode/credential.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -55,6 +57,9 @@ struct ClientOpened {
     std::uint16_t port = 0;
     /// Of a client inside this process, which the shell has authenticated. Empty: it has only its address so far.
     std::span<const wire::Id> identities{};
+    /// Of such a client too, except in a Lookup: the credential with which it is shut out. `token` is a fingerprint.
+    std::string_view token{};
+    const znode::PresentedCertificate* certificate = nullptr;
 };
 /// A client without a session that makes one read (clients/lookups.hpp). LookupAnswered ends it. No other input may
 /// name its connection, except EndLookupWait.
@@ -73,7 +78,8 @@ struct ReadBarrier {};
 /// spelling of the subject. The first spelling is its name, and the others only match ACLs.
 struct ClientCertificate {
     ConnectionId connection;
-    std::string_view subject;  // "CN=app,O=Example"
+    std::string_view subject;                                  // "CN=app,O=Example"
+    const znode::PresentedCertificate* certificate = nullptr;  // with the first spelling
 };
 struct ClientFrame {
     ConnectionId connection;
@@ -229,10 +235,20 @@ struct ResetStatistics {
     bool connections_only = false;
 };
 
+/// The tokens of this member's configuration, at the start and after each change.
+struct FileTokensRead {
+    const znode::FileTokens* tokens = nullptr;
+};
+/// A shell has accepted a credential, or remembers that from an earlier process.
+struct CredentialUsed {
+    std::string_view fingerprint;
+    const CredentialUse* use = nullptr;
+};
+
 using zab::RotateKey;
 using zab::StepDown;
 
-using OperatorInputs = TypeGroup<ResetStatistics, RotateKey, StepDown>;
+using OperatorInputs = TypeGroup<ResetStatistics, FileTokensRead, CredentialUsed, RotateKey, StepDown>;
 
 using Input = VariantOf<TimeInputs, ClientInputs, StorageInputs, PeerInputs, OperatorInputs>;
 

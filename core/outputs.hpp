@@ -166,10 +166,11 @@ struct Event {
         kAlarm,     // the same, if writes may have been lost
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
-        kReconfigRefused,   // `detail` says why
-        kAccessRefused,     // see access_refusal.hpp. May come for each request
-        kPeerLacksFeature,  // `detail` says which server, and the effect. May come for each message or request
-        kCompacted,         // the tree has freed memory, which can go back to the system
+        kReconfigRefused,    // `detail` says why
+        kCredentialRefused,  // `detail` has the client's address, and why
+        kAccessRefused,      // see access_refusal.hpp. May come for each request
+        kPeerLacksFeature,   // `detail` says which server, and the effect. May come for each message or request
+        kCompacted,          // the tree has freed memory, which can go back to the system
     } kind;
     SessionId session = SessionId::kNone;
     Zxid zxid;

@@ -164,6 +164,8 @@ public:
     /// `begins` when that begins.
     void report_tenants(bool begins, Outputs& out);
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
+    void set_file_tokens(znode::FileTokens tokens) { proposer_.set_file_tokens(std::move(tokens)); }
+    [[nodiscard]] const znode::FileTokens& file_tokens() const { return proposer_.file_tokens(); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 
     // --- the log ---

@@ -61,18 +61,19 @@ Proposals::Proposal Proposer::prepare_write(const Requester& requester, const Wr
     context.memory_exhausted = state_bytes >= memory_budget_.capacity();
     context.mixed = next.mixed;
     context.gate = requester.gate;
+    context.file_tokens = &file_tokens_;
     if (next.mixed) context.txn_bytes_max = options_.zab.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
     if (prepared.refused)
         out.items.emplace_back(refusal_event(
             machine_, options_, {requester.session, requester.identities, *prepared.refused, prepared.path}));
-    if (!prepared.tenant_fault.empty())
+    if (!prepared.record_fault.empty())
         out.items.emplace_back(Event{Event::Kind::kWarning, requester.session, machine_.zxid_applied(),
-                                     "refused the tenant's record " + prepared.path + ": " + prepared.tenant_fault});
+                                     "refused the record " + prepared.path + ": " + prepared.record_fault});
     if (prepared.limit)
         out.items.emplace_back(
             LimitHit{*prepared.limit, requester.session, requester.address(), std::move(prepared.path)});
-    return {.zxid = next.zxid, .growth_bytes = prepared.growth_bytes, .opaque = prepared.changes_tenants};
+    return {.zxid = next.zxid, .growth_bytes = prepared.growth_bytes, .opaque = prepared.changes_access};
 }
 
 /// A list of many ephemerals would take long to make, to send and to log. Without it each server finds them itself, and

@@ -53,7 +53,7 @@ public:
         Zxid zxid{};
         std::uint64_t log_bytes = 0;     // upper bound of what its record takes in the log
         std::uint64_t growth_bytes = 0;  // and of what it adds to the state
-        /// The overlay does not show its effects: it deletes nodes that it does not name, or changes tenants.
+        /// The overlay does not show its effects: it deletes nodes that it does not name, changes tenants, or revokes.
         bool opaque = false;
     };
 
@@ -129,6 +129,8 @@ public:
     void discard();
 
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return preparer_.may_reconfig(requester.identities); }
+    void set_file_tokens(znode::FileTokens tokens) { file_tokens_ = std::move(tokens); }
+    [[nodiscard]] const znode::FileTokens& file_tokens() const { return file_tokens_; }
     [[nodiscard]] const Proposals& in_flight() const { return in_flight_; }
     [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
     /// How many transactions were prepared since the start.
@@ -167,6 +169,7 @@ private:
     session::Tracker& sessions_;
     const StateMemoryBudget& memory_budget_;
     znode::Preparer preparer_;
+    znode::FileTokens file_tokens_;
     Proposals in_flight_;
     LogSpace log_space_;
     std::string txn_;  // the last one prepared

@@ -52,6 +52,11 @@ public:
     [[nodiscard]] std::shared_ptr<net::SpareDescriptors> spare_descriptors() override {
         return shells_.spare_descriptors();
     }
+    [[nodiscard]] std::shared_ptr<CredentialBoard> credentials() override { return shells_.credentials(); }
+    void begin_with(const znode::FileTokens& tokens) override {
+        shells_.driver().restore(core::FileTokensRead{&tokens});
+        shells_.credentials()->publish(shells_.driver()->inspect());  // HTTP is served before the first batch
+    }
     void set_observer(RuntimeObserver& observer) override { shells_.set_observer(observer); }
     void set_process_context(ProcessContext process) override {
         process_ = std::move(process);

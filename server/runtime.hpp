@@ -31,6 +31,7 @@
 
 namespace zabd::server {
 
+class CredentialBoard;
 class DataAccess;
 class Repairs;
 
@@ -54,6 +55,9 @@ public:
     [[nodiscard]] virtual Queries& queries() = 0;
     [[nodiscard]] virtual DataAccess& data() = 0;
     [[nodiscard]] virtual std::shared_ptr<net::SpareDescriptors> spare_descriptors() = 0;
+    [[nodiscard]] virtual std::shared_ptr<CredentialBoard> credentials() = 0;
+    /// Call it before listen(), which may inherit connections with these tokens. Later changes are commands of queries().
+    virtual void begin_with(const znode::FileTokens& tokens) = 0;
     /// Call it before run(). `observer` must outlive the runtime.
     virtual void set_observer(RuntimeObserver& observer) = 0;
 

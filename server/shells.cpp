@@ -42,7 +42,7 @@ constexpr std::size_t kLargeRecordBytes = 16 << 10;
 // --- start -----------------------------------------------------------------------------------------------------------
 
 Result<void> Shells::recover(std::optional<HotStart> hot) {
-    ZABD_TRY(security_.open());
+    ZABD_TRY(security_.open(credentials_));
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
@@ -230,6 +230,7 @@ void Shells::flush() {
 
 void Shells::execute_outputs() {
     auto& outputs = core_.ready();
+    credentials_->publish(core_->inspect());
     for (auto& output : outputs.items) std::visit([this](auto& one) { execute(one); }, output);
     if (!outputs.audited.empty() && observer_) observer_->on_audited(outputs.audited);
     core_.advance();

@@ -17,6 +17,7 @@
 #include "server/ensemble/reconfig_shell.hpp"
 #include "server/feed/core_driver.hpp"
 #include "server/feed/core_feed.hpp"
+#include "server/feed/credential_board.hpp"
 #include "server/feed/queries.hpp"
 #include "server/feed/runtime_observer.hpp"
 #include "server/maintenance/archive_lookout.hpp"
@@ -113,6 +114,7 @@ public:
     [[nodiscard]] MemoryShell& memory() { return memory_; }
     [[nodiscard]] QueryQueue& queries() { return queries_; }
     [[nodiscard]] const std::shared_ptr<net::SpareDescriptors>& spare_descriptors() const { return spare_descriptors_; }
+    [[nodiscard]] const std::shared_ptr<CredentialBoard>& credentials() const { return credentials_; }
     [[nodiscard]] DataAccess& data() { return data_; }
     [[nodiscard]] RuntimeObserver* observer() const { return observer_; }
 
@@ -130,6 +132,10 @@ private:
         }
         void step_down() override { execute(core::StepDown{}); }
         void rotate_key(const core::RotateKey& key) override { execute(key); }
+        void set_file_tokens(const znode::FileTokens& tokens) override { execute(core::FileTokensRead{&tokens}); }
+        void note_use(std::string_view fingerprint, const core::CredentialUse& use) override {
+            execute(core::CredentialUsed{fingerprint, &use});
+        }
         void flush_images() override { execute(core::FlushImages{}); }
         void reset_statistics(bool connections_only) override {
             shells_.reset_statistics(connections_only);
@@ -195,6 +201,7 @@ private:
     Zxid zxid_applied_;                  // at the last flush()
     bool has_quorum_ = false;            // as the observer was last told
     std::shared_ptr<net::SpareDescriptors> spare_descriptors_ = std::make_shared<net::SpareDescriptors>();
+    std::shared_ptr<CredentialBoard> credentials_ = std::make_shared<CredentialBoard>();
     Context context_{*this};
     QueryQueue queries_{io_, [this] { return core_->inspect().is_consistent(); },
                         [this](Queries::Query& query) {

@@ -15,6 +15,7 @@ std::string refusal_by(const Standing& standing, wire::Permission wanted) {
     if (standing.place == Place::kRecords)
         return wanted == wire::kRead ? "only operators and its managers read a tenant's record"
                                      : "only operators change tenants";
+    if (standing.place == Place::kCredentials) return "only operators get at the credentials";
     if (standing.place == Place::kQuotas && wanted != wire::kRead)
         return "only operators change quotas while there are tenants";
     return "the tenant " + printable(standing.tenant->name) + " gives it no " + std::string(level_needed(wanted)) +
@@ -46,6 +47,7 @@ AccessDecision decide_access(const State& state, bool check_acls, Identities ide
     const auto standing = state.tenants.standing_at(path, caller);
     if (!standing.allows(wanted)) return {false, refusal_by(standing, wanted)};
     if (std::ranges::count(identities, "super", &wire::Id::scheme) != 0) return {true, "it is a super user"};
+    if (wanted != wire::kRead && standing.is_of_operators()) return {true, "it is an operator"};
 
     const auto acl_allows = [&](const Node* node, std::int32_t permission) {
         return !node || !check_acls || caller.allow(state.acls.list(node->acl), permission);

@@ -3,7 +3,9 @@
 #include "base/assert.hpp"
 #include "base/base64.hpp"
 #include "base/number.hpp"
+#include "base/token_text.hpp"
 #include "wire/inherited_acl.hpp"
+#include "znode/credential.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/crypto.h>
@@ -135,7 +137,9 @@ bool valid_digest(std::string_view id) {
 
 bool valid_entry(const Id& id, AclSchemes schemes) {
     if (id.scheme == kWorld) return id.id == kAnyone;
+    if (has_token(id.id)) return false;  // pasted in place of a name or a hash, where others could read it
     if (id.scheme == kDigest) return valid_digest(id.id);
+    if (id.scheme == kToken) return is_token_name(id.id);
     if (id.scheme == kX509) return schemes.x509 && id.id.find('=') != std::string::npos;
     if (id.scheme == kSasl) return schemes.sasl && std::ranges::count(id.id, '@') <= 1;
     return id.scheme == kIp && parse_network(id.id);
@@ -143,7 +147,8 @@ bool valid_entry(const Id& id, AclSchemes schemes) {
 
 /// "auth" in an ACL stands for the identities that come from credentials.
 bool authenticated(const Id& identity) {
-    return identity.scheme == kDigest || identity.scheme == kX509 || identity.scheme == kSasl;
+    return identity.scheme == kDigest || identity.scheme == kX509 || identity.scheme == kSasl ||
+           (identity.scheme == kToken && !is_token_role(identity));
 }
 
 /// True for an entry that came before. Not a nested loop, because a list may have a hundred thousand entries.
@@ -256,6 +261,23 @@ AclList redacted(const AclList& list) {
 bool is_other_spelling(const Id& identity, Identities identities) {
     return identity.scheme == kX509 && &identity != &*std::ranges::find(identities, kX509, &Id::scheme);
 }
+
+bool is_operator(Identities identities) {
+    return std::ranges::any_of(identities, [](const Id& identity) {
+        return identity.scheme == kSuper || (identity.scheme == kToken && identity.id == "operator");
+    });
+}
+
+bool is_token_name(std::string_view name) {
+    const auto fits = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               std::string_view("-_.@").contains(c);
+    };
+    return !name.empty() && name.size() <= 64 && std::ranges::all_of(name, fits) &&
+           !has_token("token:" + std::string(name));
+}
+
+bool is_token_role(const Id& identity) { return identity.scheme == kToken && role_named(identity.id); }
 
 std::string_view public_id(const Id& identity) {
     const std::string_view id = identity.id;

@@ -1,7 +1,7 @@
 // ACL schemes, identities, and the permission check.
 //
 // The schemes are world, auth (expanded when an ACL is set), digest, ip, x509 (the subject of a client's certificate),
-// sasl (a user or principal), super (only as an identity), token (only in a tenant's grants). Entries of other schemes
+// sasl (a user or principal), super (only as an identity), token (the name or the role of a token). Entries of other schemes
 // are refused when an ACL is set, and match nobody.
 //
 // Format    An ip entry is "10.1.2.3", "10.0.0.0/8" or "2001:db8::/32". An IPv4 address in IPv6 form is that IPv4
@@ -87,6 +87,12 @@ struct AclSchemes {
 /// Whether `identity`, one of `identities`, is only another spelling of a certificate's subject: an x509 identity
 /// after the first. It matches the ACLs that have this spelling, and is neither shown nor written into new ones.
 [[nodiscard]] bool is_other_spelling(const wire::Id& identity, Identities identities);
+/// A super user, or the holder of an operator's token.
+[[nodiscard]] bool is_operator(Identities identities);
+/// 1 to 64 letters, digits and "-_.@".
+[[nodiscard]] bool is_token_name(std::string_view name);
+/// Whether it is token:ROLE, which all tokens of a role share.
+[[nodiscard]] bool is_token_role(const wire::Id& identity);
 /// The id as others may see it: of a digest only the user, because its hash would allow guessing the password.
 [[nodiscard]] std::string_view public_id(const wire::Id& identity);
 

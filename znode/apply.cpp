@@ -230,6 +230,7 @@ private:
     void changed(const Node& node, Of of = Of::kRecord) { changes_.nodes.push_back({&node, node.id, of}); }
     void trigger(EventType type, std::string_view path, AclId acl) { changes_.triggers.push_back({type, path, acl}); }
 
+    [[gnu::cold]] void own_node_changed(std::string_view path);
     void count(std::string_view path, QuotaDelta delta);
     void quota_node_created(const QuotaNode& node);
     void quota_node_removed(const QuotaNode& node);
@@ -274,7 +275,7 @@ void TxnApplier::on(const CreateNode& create, OperationResult& result) {
     trigger(EventType::kNodeChildrenChanged, path_above(node, txn.path), parent.acl);
     count(txn.path, {.count = 1, .bytes = data_bytes(node)});
     if (const auto quota = quota_node(txn.path)) quota_node_created(*quota);
-    if (tenant_named_by(txn.path)) state_.tenants.put(node);
+    if (is_own_node(txn.path)) own_node_changed(txn.path);
 }
 
 void TxnApplier::remove(std::string_view path) {
@@ -307,7 +308,7 @@ void TxnApplier::remove_node(const Node& node, std::string_view path) {
     changed(parent);
     count(path, -usage);
     if (const auto quota = quota_node(path)) quota_node_removed(*quota);
-    if (const auto name = tenant_named_by(path)) state_.tenants.remove(*name, header_.zxid);
+    if (is_own_node(path)) own_node_changed(path);
 }
 
 void TxnApplier::on(const wire::SetDataTxn& txn, OperationResult& result) {
@@ -325,7 +326,7 @@ void TxnApplier::on(const wire::SetDataTxn& txn, OperationResult& result) {
     changed(node, Of::kData);
     trigger(EventType::kNodeDataChanged, txn.path, node.acl);
     count(txn.path, {.bytes = static_cast<std::int64_t>(tree_.approximate_bytes() - bytes_before)});
-    if (tenant_named_by(txn.path)) state_.tenants.put(node);
+    if (is_own_node(txn.path)) own_node_changed(txn.path);
 }
 
 void TxnApplier::on(const wire::SetAclTxn& txn, OperationResult& result) {
@@ -335,6 +336,7 @@ void TxnApplier::on(const wire::SetAclTxn& txn, OperationResult& result) {
     const auto acl_before = before->acl;
     const Node& node = tree_.set_acl(txn.path, state_.acls.intern(txn.acl), txn.version);
     state_.acls.release(acl_before);
+    if (is_in_credentials(txn.path)) own_node_changed(txn.path);
     result.stat = stat_of(node);
     changed(node);
 }
@@ -387,6 +389,16 @@ void TxnApplier::remove_below(std::string_view path) {
     std::vector<std::string> paths;
     tree_.for_each_in_subtree(*top, [&](const Node& node) { paths.push_back(tree_.path_of(node)); });
     for (; paths.size() > 1; paths.pop_back()) remove_node(*tree_.find(paths.back()), paths.back());
+}
+
+// --- Tenants and credentials -----------------------------------------------------------------------------------------
+
+void TxnApplier::own_node_changed(std::string_view path) {
+    if (is_in_credentials(path)) return state_.credentials.update(tree_, state_.acls, path, header_.zxid);
+    const auto name = tenant_named_by(path);
+    if (!name) return;
+    const auto* record = tree_.find(path);
+    record ? state_.tenants.put(*record) : state_.tenants.remove(*name, header_.zxid);
 }
 
 // --- Quotas ----------------------------------------------------------------------------------------------------------

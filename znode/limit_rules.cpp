@@ -3,6 +3,7 @@
 #include "base/number.hpp"
 #include "base/properties.hpp"
 #include "base/text.hpp"
+#include "base/token_text.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
@@ -44,14 +45,16 @@ Result<void> check_tenant(const LimitRule& rule) {
     const auto quoted = "'" + printable(rule.tenant) + "'";
     if (std::ranges::any_of(rule.tenant, [](char c) { return c >= 0 && c < ' '; }))
         return bad_rule(quoted + " has a control character");
+    if (has_token(rule.tenant)) return bad_rule(quoted + " has a token in place of its name");
     switch (rule.of) {
         case LimitRule::Of::kAddress:
             if (rule.tenant == "*" || normalized_acl(as_acl(rule), {})) return {};
             return bad_rule(quoted + " is not an address, a network such as 10.1.0.0/16, or *");
         case LimitRule::Of::kIdentity:
-            for (const std::string_view scheme : {"digest:", "sasl:", "x509:"})
+            for (const std::string_view scheme : {"digest:", "sasl:", "x509:", "token:"})
                 if (rule.tenant.starts_with(scheme) && rule.tenant != scheme) return {};
-            return bad_rule(quoted + " is not digest:USER, sasl:USER or x509:SUBJECT. A * may stand for the name");
+            return bad_rule(quoted +
+                            " is not digest:USER, sasl:USER, x509:SUBJECT or token:NAME. A * may stand for the name");
         case LimitRule::Of::kSubtree: break;
     }
     if (!valid_path(rule.tenant)) return bad_rule(quoted + " is not a path");
@@ -135,7 +138,8 @@ std::vector<std::string> tenants_of(const LimitRule& rule, Identities identities
             if (allowed(as_acl(rule), wire::kRead, std::span(&identity, 1))) return {rule.tenant};
         } else if (rule.of == LimitRule::Of::kIdentity) {
             const auto scheme = identity.scheme + ":";
-            const bool any = rule.tenant == scheme + "*" && !is_other_spelling(identity, identities);
+            const bool any =
+                rule.tenant == scheme + "*" && !is_other_spelling(identity, identities) && !is_token_role(identity);
             if (any || rule.tenant == scheme + std::string(public_id(identity)))
                 tenants.push_back(scheme + identity.id);
         }

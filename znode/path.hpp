@@ -17,6 +17,11 @@ inline constexpr std::string_view kConfigPath = "/zookeeper/config";
 inline constexpr std::string_view kLimitsPath = "/zookeeper/zabd_limits";
 /// Its children are the records of the tenants (tenant.hpp). Once it has been created, it cannot be deleted.
 inline constexpr std::string_view kTenantsPath = "/zookeeper/zabd_tenants";
+/// Its children are the ensemble's credentials (credential.hpp).
+inline constexpr std::string_view kCredentialsPath = "/zookeeper/zabd_credentials";
+
+/// Whether the path begins as these three do.
+[[nodiscard]] inline bool is_own_node(std::string_view path) { return path.starts_with("/zookeeper/zabd_"); }
 
 /// ZooKeeper's full rules: absolute; no empty, "." or ".." component; no trailing slash; no control, surrogate,
 /// private-use or special character; no character above U+FFFF; well-formed UTF-8.

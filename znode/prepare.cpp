@@ -7,6 +7,7 @@
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 #include "znode/access_decision.hpp"
+#include "znode/credential_changes.hpp"
 #include "znode/open_acl.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
@@ -139,6 +140,12 @@ private:
     [[nodiscard, gnu::noinline]] bool choose_acl(const Creation& creation, const PendingNode& parent, bool permitted,
                                                  AclList& acl);
     [[nodiscard, gnu::cold]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
+    /// `data`: nullopt for a deletion.
+    [[nodiscard, gnu::cold]] bool is_valid_credential(std::string_view path, std::optional<std::string_view> data);
+    [[nodiscard, gnu::cold]] bool is_valid_new_credential(std::string_view path, const PendingNode& parent,
+                                                          std::int64_t owner, const AclList& acl,
+                                                          std::string_view data);
+    [[gnu::cold]] bool refuse_record(std::string_view path, std::string why);
     [[nodiscard, gnu::cold]] bool opens_subtree(std::string_view path, const PendingNode& record);
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta) {
         const bool may_have_quota = !state_.quotas.empty() || standing_.tenant;
@@ -148,7 +155,7 @@ private:
     [[nodiscard]] bool over_tenant_quota(QuotaDelta delta) const;
     /// The operation has succeeded.
     void count_usage(std::string_view path, QuotaDelta delta) {
-        if (standing_.place == Standing::Place::kRecords) prepared_.changes_tenants = true;
+        if (standing_.place == Standing::Place::kRecords) prepared_.changes_access = true;
         if (!state_.tenants.empty()) add_usage(path, delta);
     }
     [[gnu::noinline]] void add_usage(std::string_view path, QuotaDelta delta);
@@ -166,6 +173,7 @@ private:
     NodeCondition condition_;  // this and the next of the operation that is being checked
     Standing standing_;
     TenantChanges tenant_changes_;
+    std::unique_ptr<CredentialChanges> credential_changes_;  // once there is one
     Prepared prepared_;
     Permissions permissions_{context_.identities};
     std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_
@@ -211,6 +219,9 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
         if (!admits(wire::kCreate, numbered)) return ErrorCode::kNoAuth;
     }
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
+    if (standing_.place == Standing::Place::kCredentials &&
+        !is_valid_new_credential(path.path, *parent, owner_of(op, creation), acl, request.data.value_or("")))
+        return ErrorCode::kBadArguments;
 
     const auto data_bytes = request.data.value_or("").size();
     const auto node_bytes = new_node_bytes(base_name(path.path).size(), data_bytes);
@@ -290,6 +301,8 @@ ErrorCode OperationPreparer::prepare_delete(const wire::VersionedRequest& reques
     if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (node->child_count > 0) return ErrorCode::kNotEmpty;
     if (standing_.place == Standing::Place::kRecords && opens_subtree(request.path, *node)) return ErrorCode::kNotEmpty;
+    if (standing_.place == Standing::Place::kCredentials && !is_valid_credential(request.path, std::nullopt))
+        return ErrorCode::kBadArguments;
     put(wire::DeleteTxn{request.path}, body);
     count_usage(request.path, {.count = -1, .bytes = -node->data_bytes});
     overlay_.remove(request.path, std::move(*node));
@@ -319,6 +332,9 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request
     if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (standing_.place == Standing::Place::kRecords && !is_valid_record(request.path, request.data.value_or(""), true))
         return ErrorCode::kBadArguments;
+    if (standing_.place == Standing::Place::kCredentials &&
+        !is_valid_credential(request.path, request.data.value_or("")))
+        return ErrorCode::kBadArguments;
     if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
         return ErrorCode::kSystemError;
@@ -341,6 +357,11 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::SetAclRequest& request,
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kAdmin, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     if (!is_expected(*node, request.version, node->aversion)) return ErrorCode::kBadVersion;
+    if (standing_.place == Standing::Place::kCredentials &&
+        (request.path != kCredentialsPath || *acl != credentials_acl())) {
+        refuse_record(request.path, "its ACL cannot change");
+        return ErrorCode::kBadArguments;
+    }
     if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (!open(*acl) && !grow(request.path, AclTable::memory_bytes_of(*acl))) return ErrorCode::kSystemError;
     node->aversion = successor(node->aversion);
@@ -376,6 +397,7 @@ std::int64_t OperationPreparer::owner_of(OpCode op, const Creation& creation) co
 
 bool OperationPreparer::may(std::int32_t permission, const PendingNode& node) {
     if (!options_.check_acls || (!node.acl_in_flight && node.acl == AclId::kOpen)) return true;
+    if (permission != wire::kRead && standing_.is_of_operators()) return true;
     if (node.acl_in_flight) checked_.push_back(node.acl_in_flight);
     return permissions_.allow(overlay_.acl_of(node), permission);
 }
@@ -393,17 +415,46 @@ bool OperationPreparer::may_change(std::string_view path) {
 }
 
 bool OperationPreparer::is_valid_record(std::string_view path, std::string_view data, bool persistent) {
-    prepared_.tenant_fault = tenant_changes_.check(path, data, persistent);
-    if (!prepared_.tenant_fault.empty()) prepared_.path = path;
-    return prepared_.tenant_fault.empty();
+    return !refuse_record(path, tenant_changes_.check(path, data, persistent));
+}
+
+/// False if `why` is empty.
+bool OperationPreparer::refuse_record(std::string_view path, std::string why) {
+    if (why.empty()) return false;
+    prepared_.record_fault = std::move(why);
+    prepared_.path = path;
+    return true;
+}
+
+bool OperationPreparer::is_valid_new_credential(std::string_view path, const PendingNode& parent, std::int64_t owner,
+                                                const AclList& acl, std::string_view data) {
+    const bool is_top = path == kCredentialsPath;
+    if (acl != credentials_acl() || (!is_top && overlay_.acl_of(parent) != acl))
+        return !refuse_record(path, "it and its parent need the ACL token:operator:cdrwa");
+    if (owner == static_cast<std::int64_t>(context_.session) && path == end_mark_path(context_.session)) return true;
+    if (owner != kPersistentOwner || (!is_top && parent_path(path) != kCredentialsPath))
+        return !refuse_record(path, "a credential is a persistent child of " + std::string(kCredentialsPath));
+    return is_valid_credential(path, data);
+}
+
+bool OperationPreparer::is_valid_credential(std::string_view path, std::optional<std::string_view> data) {
+    static const FileTokens kNoFiles;
+    if (parent_path(path) != kCredentialsPath) return true;
+    if (!credential_changes_)
+        credential_changes_ = std::make_unique<CredentialChanges>(
+            state_.credentials, context_.file_tokens ? *context_.file_tokens : kNoFiles, context_.time);
+    // The checks do not know a record whose creation is still in flight.
+    const auto node = overlay_.find(path);
+    if (node && !state_.tree.find(path)) return !refuse_record(path, "it is just being created. Try again");
+    if (refuse_record(path, credential_changes_->check(base_name(path), data))) return false;
+    prepared_.changes_access = prepared_.changes_access || credential_changes_->restricts();
+    return true;
 }
 
 /// Whether deleting the record would leave nodes open by mistake. A multi that means to sets the record first.
 bool OperationPreparer::opens_subtree(std::string_view path, const PendingNode& record) {
     if (!standing_.tenant || record.mzxid == context_.zxid || !overlay_.find(standing_.tenant->subtree)) return false;
-    prepared_.tenant_fault = "deleting it would open its subtree. Use zabctl tenant remove";
-    prepared_.path = path;
-    return true;
+    return refuse_record(path, "deleting it would open its subtree. Use zabctl tenant remove");
 }
 
 /// Without tenants, this is ZooKeeper's check: it ignores the proposals in flight, also refuses a write that frees too
@@ -450,10 +501,10 @@ bool OperationPreparer::may_add_details(std::string_view path, const PendingNode
     return !context_.memory_exhausted || !plain || grow(path, sizeof(NodeDetails));
 }
 
-/// The limits and the tenants' records are exempt, because the operator may need to limit the very tenant that has filled the memory.
+/// Limits, tenants and credentials are exempt, because the operator may need to limit the very tenant that has filled the memory.
 bool OperationPreparer::grow(std::string_view path, std::uint64_t bytes) {
     if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath &&
-        standing_.place != Standing::Place::kRecords) {
+        !standing_.is_of_operators()) {
         hit(Limit::kMemory, path);
         return false;
     }
@@ -651,7 +702,7 @@ ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t e
         if (const auto error = multi.add((*operations)[i]); error != ErrorCode::kOk) {
             overlay.rollback();
             preparer.prepared().growth_bytes = 0;
-            preparer.prepared().changes_tenants = false;
+            preparer.prepared().changes_access = false;
             txn.resize(begin);
             put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
@@ -688,7 +739,7 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     txn.resize(begin);
     prepare_error(error, context, txn);
     prepared.growth_bytes = 0;
-    prepared.changes_tenants = false;
+    prepared.changes_access = false;
     return std::move(prepared);
 }
 

@@ -52,8 +52,9 @@ struct WriteContext {
     std::uint64_t growth_bytes_max = std::numeric_limits<std::uint64_t>::max();
     /// Lowers PrepareOptions::txn_bytes_max, for servers with a lower limit.
     std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
-    bool mixed = false;          // a ZooKeeper server is a member
-    TenantGate* gate = nullptr;  // for these identities, if the client has one here
+    bool mixed = false;                       // a ZooKeeper server is a member
+    const FileTokens* file_tokens = nullptr;  // of this member, if it has any
+    TenantGate* gate = nullptr;               // for these identities, if the client has one here
 };
 
 struct Prepared {
@@ -61,9 +62,9 @@ struct Prepared {
     std::optional<Limit> limit{};               // that the request has run into. Only kSoftQuota does not make it fail
     std::string path{};                         // of the operation that did, or that was refused
     std::optional<wire::Permission> refused{};  // an operation has failed with NoAuth, and needed this
-    std::string tenant_fault{};                 // why the record of a tenant was refused
-    /// The tenants are not in the overlay, so nothing else may be prepared until this transaction is applied.
-    bool changes_tenants = false;
+    std::string record_fault{};                 // why the record of a tenant or a credential was refused
+    /// Tenants and revocations are not in the overlay, so nothing else may be prepared until this transaction is applied.
+    bool changes_access = false;
 };
 
 class Preparer {

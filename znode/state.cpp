@@ -11,7 +11,7 @@ namespace zabd::znode {
 State::State() : tree(acls.intern({{wire::kRead, {"world", "anyone"}}})) {}
 
 State::State(AclTable acls_restored, Tree tree_restored)
-    : acls(std::move(acls_restored)), tree(std::move(tree_restored)), tenants(tree) {
+    : acls(std::move(acls_restored)), tree(std::move(tree_restored)), tenants(tree), credentials(tree, acls) {
     ZABD_ASSERT(tree.find(kRootPath));
     tree.for_each_node([&](const Node& node) { acls.add_user(node.acl); });
     const Node* quota_root = tree.find(kQuotaPath);
@@ -41,6 +41,7 @@ void State::check_invariants() const {
     tree.check_invariants();
     quotas.check_invariants(tree);
     tenants.check_invariants(tree);
+    credentials.check_invariants(tree, acls);
     tree.for_each_node([&](const Node& node) { ZABD_ASSERT(acls.contains(node.acl)); });
 }
 

@@ -1,8 +1,9 @@
-// The replicated state except the sessions: the tree, its ACL lists, its quotas and its tenants.
+// The replicated state except the sessions: the tree, its ACL lists, and its quotas, tenants and credentials.
 #pragma once
 
 #include "base/state_images.hpp"
 #include "znode/acl_table.hpp"
+#include "znode/credentials.hpp"
 #include "znode/quota.hpp"
 #include "znode/tenants.hpp"
 #include "znode/tree.hpp"
@@ -21,6 +22,7 @@ struct State {
     Tree tree;
     Quotas quotas;
     Tenants tenants;
+    Credentials credentials;
 
     /// The whole state, as images in order of ids: the start of a checkpoint. The caller adds zxid and sessions.
     [[nodiscard]] StateImages images() const;

@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/credential.hpp"
 
 #include <algorithm>
 #include <array>
@@ -72,7 +73,8 @@ Result<wire::Id> parse_grantee(std::string_view text) {
     auto rest = text;
     const auto scheme = take_until(":", rest);
     wire::AclList list{{wire::kRead, {std::string(scheme), std::string(rest)}}};
-    if (scheme == "token" && (rest == "application" || rest == "reader")) return list.front().id;
+    if (scheme == "token" && looks_issued(rest))
+        return bad_record("an identity is token:NAME, and not the token itself");
     // A password or an IPv6 address may end so too.
     if (ends_with_permissions(rest) &&
         (scheme == "digest" ? rest.contains("=:") : scheme != "ip" || !normalized_acl(list, {}, {})))
@@ -84,10 +86,11 @@ Result<wire::Id> parse_grantee(std::string_view text) {
                           "x509:CN=reports or x509:CN=reports,O=Example");
     if (scheme == "digest" && (wire::hides_digests(list) || !rest.ends_with('=')))
         return bad_record("a digest identity is digest:USER:HASH, with the hash and not the password");
-    if (rest.empty() || !normalized_acl(list, {}, {.x509 = true, .sasl = true}))
-        return bad_record(in_quotes(text) +
-                          " is none of x509:SUBJECT, sasl:USER, digest:USER:HASH, ip:NETWORK, token:application, "
-                          "token:reader and world:anyone");
+    if (rest.empty() || is_operator(std::span(&list.front().id, 1)) ||
+        !normalized_acl(list, {}, {.x509 = true, .sasl = true}))
+        return bad_record(
+            in_quotes(text) +
+            " is none of x509:SUBJECT, sasl:USER, digest:USER:HASH, ip:NETWORK, token:NAME and world:anyone");
     return list.front().id;
 }
 

@@ -9,8 +9,7 @@
 //             requests=1000
 //             quota-bytes=104857600
 //
-//           The limits have the names of limit_rules.hpp. An identity is written as in an ACL, or is the role of an HTTP
-//           token: token:application or token:reader.
+//           The limits have the names of limit_rules.hpp. An identity is written as in an ACL.
 // Errors    ErrorKind::kBadConfig, with a sentence that says what is wrong. Text from the record is escaped in it.
 #pragma once
 

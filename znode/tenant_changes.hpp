@@ -2,7 +2,7 @@
 //
 // Rules     Deleting a record opens its subtree. So while that exists, the deletion fails with NotEmpty, unless the same
 //           multi has set the record, which no tool does by a slip (prepare.cpp).
-// Use       No other transaction that changes tenants may be in flight (Prepared::changes_tenants).
+// Use       No other transaction that changes tenants may be in flight (Prepared::changes_access).
 #pragma once
 
 #include "znode/tenants.hpp"

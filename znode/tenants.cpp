@@ -22,13 +22,6 @@ std::size_t grantee_key(const wire::Id& identity) {
 
 }  // namespace
 
-bool is_operator(Identities identities) {
-    return std::ranges::any_of(identities, [](const wire::Id& identity) {
-        const std::string_view scheme = identity.scheme;
-        return scheme == "super" || (scheme == "token" && identity.id == "operator");
-    });
-}
-
 std::int32_t granted(const Tenant& tenant, Permissions& caller) {
     const bool has_grants = !tenant.grants.empty();  // an empty ACL would be open
     if ((has_grants && caller.allow(tenant.grants, wire::kAdmin)) || is_operator(caller.identities()))
@@ -174,7 +167,10 @@ Standing Tenants::look_up(std::string_view path, Permissions& caller) const {
     if (const auto* tenant = covering(path))
         return {Place::kSubtree, granted(*tenant, caller), tenant, tenant->subtree.size()};
     if (!path.starts_with(kSystemPath)) return {};
-    if (is_in_records(path)) return in_records(path, caller);
+    if (is_at_or_below(path, kTenantsPath)) return in_records(path, caller);
+    if (is_at_or_below(path, kCredentialsPath))
+        return {Place::kCredentials, is_operator(caller.identities()) ? wire::kAllPermissions : 0, nullptr,
+                kCredentialsPath.size()};
     return is_at_or_below(path, kQuotaPath) ? in_quotas(path, caller) : Standing{};
 }
 

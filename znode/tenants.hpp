@@ -6,6 +6,7 @@
 //             not even whether the node exists. Only the name of a subtree's top is visible, in its parent's list.
 //           - Operators are exempt: super users, and the operator's HTTP token. Only they change records, and, while
 //             there are tenants, quotas. A tenant's managers may read its record.
+//           - Only operators get at the credentials.
 //           - The quota nodes of a path can be read like that path.
 //           - The leader refuses a record that is malformed, or whose subtree overlaps another. If one is stored all the
 //             same, its valid lines count, and of overlapping subtrees the highest, and then the first by name.
@@ -36,18 +37,19 @@ namespace zabd::znode {
 
 class Tree;
 
-[[nodiscard]] bool is_operator(Identities identities);
 /// What the tenant's grants give the caller, or all permissions for an operator.
 [[nodiscard]] std::int32_t granted(const Tenant& tenant, Permissions& caller);
 
 /// A caller's standing at one path. Valid until the tenants change.
 struct Standing {
-    enum class Place : std::uint8_t { kOutside, kSubtree, kRecords, kQuotas };
+    enum class Place : std::uint8_t { kOutside, kSubtree, kRecords, kQuotas, kCredentials };
     Place place = Place::kOutside;
     std::int32_t permissions = wire::kAllPermissions;
     const Tenant* tenant = nullptr;  // whose subtree, record or quota this is, if anyone's
     std::size_t top_size = 0;        // of the part of the path from which on the standing is the same
 
+    /// Only operators write there, so the ACLs are not asked.
+    [[nodiscard]] bool is_of_operators() const { return place == Place::kRecords || place == Place::kCredentials; }
     /// One of the bits is enough, as with an ACL.
     [[nodiscard]] bool allows(std::int32_t wanted = wire::kRead) const { return (permissions & wanted) != 0; }
 };
@@ -68,7 +70,7 @@ public:
 
     // --- the check ---
     [[nodiscard]] Standing standing_at(std::string_view path, Permissions& caller) const {
-        return empty() && !is_in_records(path) ? Standing{} : look_up(path, caller);
+        return empty() && !is_own_node(path) ? Standing{} : look_up(path, caller);
     }
     [[nodiscard]] Standing standing_at(std::string_view path, Identities identities) const {
         Permissions caller(identities);
@@ -128,9 +130,6 @@ private:
         std::size_t operator()(std::string_view path) const { return hash_of_path(path); }
     };
 
-    [[nodiscard]] static bool is_in_records(std::string_view path) {
-        return path.starts_with(kTenantsPath) && is_at_or_below(path, kTenantsPath);
-    }
     [[nodiscard]] Standing look_up(std::string_view path, Permissions& caller) const;
     [[nodiscard]] Standing in_records(std::string_view path, Permissions& caller) const;
     [[nodiscard]] Standing in_quotas(std::string_view path, Permissions& caller) const;

@@ -1,6 +1,7 @@
 #include "core/clients/authentication.hpp"
 
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <openssl/crypto.h>
@@ -32,6 +33,13 @@ void add_identity(Client& client, wire::Id identity) {
     if (std::ranges::find(client.identities, identity) == client.identities.end())
         client.identities.push_back(std::move(identity));
     client.audit_user = {};
+}
+
+std::optional<std::string_view> token_in(const wire::AuthRequest& packet) {
+    const auto text = packet.auth.value_or("");
+    if (packet.scheme == "token") return trimmed(text, " \t\r\n");  // as read from a file
+    const auto password = text.substr(text.find(':') + 1);
+    return packet.scheme == "digest" && znode::looks_issued(password) ? std::optional(password) : std::nullopt;
 }
 
 /// Identities travel with each request that is forwarded, so their size has a bound.
@@ -85,6 +93,11 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
     const auto& options = core_.options;
     const auto packet = wire::decoded<wire::AuthRequest>(request.body);
     if (!packet || !may_add_identity(client, request.frame.size(), options)) return refuse(client, request, out);
+    if (const auto token = token_in(*packet)) {
+        client.login_xid = request.header.xid;
+        return add_token(client, znode::fingerprint_of(*token),
+                         znode::looks_issued(*token) && !core_.pipeline.standalone(), out);
+    }
     if (packet->scheme == "digest" && packet->auth && options.authentication.digest_enabled) {
         if (!add_digest(client, *packet->auth)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     } else if (packet->scheme == "ensemble" && options.authentication.ensemble_names) {
@@ -103,6 +116,36 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
     }
     replies_.send_header(client, request, Zxid{}, wire::ErrorCode::kOk, out);
     return Verdict::kKeep;
+}
+
+/// If this member cannot know, it closes without a reply, and the client tries another.
+Authentication::Verdict Authentication::add_token(Client& client, std::string fingerprint, bool may_be_new,
+                                                  Outputs& out) {
+    using enum znode::TokenCheck::Verdict;
+    const auto check = credentials_.check_token(fingerprint);
+    if (check.is_issued && !credentials_.are_current()) return Verdict::kClose;
+    if (check.verdict == kUnknown && may_be_new) {
+        client.presentation().unchecked = std::move(fingerprint);
+        client.login = Client::Login::kChecking;
+        unchecked_.push_back(client.id);
+        return Verdict::kKeep;
+    }
+    if (check.verdict != kValid) {
+        credentials_.refuse(client, client.login_xid, znode::text_of(check.verdict), out);
+        audit_.refused(client, wire::OpCode::kAuth, {}, wire::ErrorCode::kAuthFailed, out);
+        return Verdict::kClose;
+    }
+    credentials_.add_token(client, std::move(fingerprint), check);
+    for (const auto& identity : check.identities) add_identity(client, identity);
+    wire::ReplyWriter writer(out.bytes);
+    replies_.send_reply(client, writer, {{client.login_xid, Zxid{}, wire::ErrorCode::kOk}, core_.now.monotonic}, out);
+    return Verdict::kKeep;
+}
+
+Authentication::Verdict Authentication::token_synced(Client& client, bool passed, Outputs& out) {
+    ZABD_ASSERT(client.login == Client::Login::kChecking);
+    client.login = Client::Login::kNone;
+    return passed ? add_token(client, std::move(client.presented->unchecked), false, out) : Verdict::kClose;
 }
 
 /// Every password makes an identity. The server can recognise a wrong one only for the super user.

@@ -16,6 +16,7 @@
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/opcodes.hpp"
+#include "znode/credential.hpp"
 #include "znode/tenants.hpp"
 
 #include <algorithm>
@@ -189,6 +190,13 @@ private:
     std::uint64_t recent_overrun_ = 0;  // the largest, fading with each time slice
 };
 
+/// The credentials that ClientCredentials watches for a connection.
+struct Presented {
+    std::vector<std::string> tokens;  // their fingerprints
+    std::optional<znode::PresentedCertificate> certificate;
+    std::string unchecked;  // the fingerprint of a token whose check waits for a sync
+};
+
 struct Client {
     enum class Phase : std::uint8_t {
         kNew,         // waits for the connect request
@@ -209,6 +217,7 @@ struct Client {
     bool expects_keeper = false;       // it has read one of the nodes of wire/keeper.hpp, as ClickHouse does first
     bool may_be_outdated = false;      // kNew: attachments may have gone unnoticed since it connected
     bool is_local = false;             // inside this process: an HTTP caller, who connects anew for each request
+    bool only_reads = false;           // it has a reader's token
     SessionId session = SessionId::kNone;
     Millis timeout_requested{0};
     Millis timeout{0};  // negotiated
@@ -220,12 +229,13 @@ struct Client {
     mutable UsedPaths used;    // only Loads changes it
     mutable Bytes audit_user;  // a cache of Audited::user. Set it to null when the identities change
     bool dropped = false;      // a request was ignored, because the session's end had been proposed
-    /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
+    /// kChecking: the shell has a SASL token, or a token waits for a sync. Later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
 
-    std::unique_ptr<WideXids> wide_xids;  // null unless its connect request has asked for them
-    std::unique_ptr<TreeQuery> lookup;    // all that this client asks for (lookups.hpp). It stays kNew meanwhile
+    std::unique_ptr<Presented> presented;  // null if it has none
+    std::unique_ptr<WideXids> wide_xids;   // null unless its connect request has asked for them
+    std::unique_ptr<TreeQuery> lookup;     // all that this client asks for (lookups.hpp). It stays kNew meanwhile
     HeldFrames held;
     PendingRequests pending;
     Unsent unsent;
@@ -234,6 +244,8 @@ struct Client {
 
     ConnectionStatus status;  // what the four-letter word cons prints; updated with each request
 
+    /// Makes `presented` if it is null.
+    Presented& presentation() { return *(presented ? presented : presented = std::make_unique<Presented>()); }
     [[nodiscard]] std::size_t queued() const { return pending.size() + held.size(); }
     [[nodiscard]] bool wants_turn() const { return !held.empty() || unsent.has_events() || !due_feeds.empty(); }
     /// Whether the tenants allow it at this path. `permissions` are this client's.

@@ -32,9 +32,10 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       reader_(core, watches_, lock_queues_, subtrees_, replay_buffer_, loads_, tenant_queries_, replies_),
       lookups_(core, limiter_, loads_, replies_, subtrees_, feeds_),
       availability_(core, role),
-      authentication_(core, replies_, audit_),
+      credentials_(core, role, router, connections_, replies_),
+      authentication_(core, replies_, audit_, credentials_),
       order_(core, role, router, connections_, availability_, limiter_, reader_, replies_, scheduler_),
-      handshakes_(core, role, router, connections_, availability_, limiter_, order_, replies_),
+      handshakes_(core, role, router, connections_, availability_, limiter_, credentials_, order_, replies_),
       dispatcher_(core, role, availability_, authentication_, handshakes_, limiter_, loads_, order_, replies_),
       admission_(core, throttle, role, router, availability_, limiter_, lock_delay_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
@@ -73,8 +74,8 @@ Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
         admission_.hold(client, frame);
     }
     if (client.queued() != 0) admission_.update_pause(client, out);
-    const bool ordinary =
-        at_once && was_open && !client.pending.has_barrier() && role_.serving() && !replies_.has_closed();
+    const bool ordinary = at_once && was_open && !client.pending.has_barrier() &&
+                          client.login != Client::Login::kChecking && role_.serving() && !replies_.has_closed();
     return ordinary ? FollowUpWork::kNone : FollowUpWork::kAny;
 }
 
@@ -133,6 +134,7 @@ void Clients::release_closed(Outputs& out) {
     for (const auto connection : replies_.take_closed()) {
         auto& client = connections_.at(connection);
         admission_.release(client);
+        credentials_.release(client);
         order_.release(client, out);
         availability_.forget(connection);
         feeds_.drop(connection);
@@ -165,7 +167,7 @@ void Clients::on(const ClientUnread& unread, Outputs& out) {
 
 // --- other inputs ----------------------------------------------------------------------------------------------------
 
-void Clients::on(const ClientOpened& opened, Outputs&) {
+void Clients::on(const ClientOpened& opened, Outputs& out) {
     auto& client = connections_.add(opened.connection);
     client.attached_at = core_.zxid_applied();
     client.identities.assign(opened.identities.begin(), opened.identities.end());
@@ -175,6 +177,7 @@ void Clients::on(const ClientOpened& opened, Outputs&) {
     client.status.address = opened.address;
     client.status.port = opened.port;
     client.status.established = core_.now.wall;
+    credentials_.add_local(client, opened, out);
 }
 
 void Clients::on(const Lookup& lookup, Outputs& out) {
@@ -188,9 +191,19 @@ void Clients::on(const EndLookupWait& end, Outputs&) {
     if (auto* client = connections_.find(end.connection)) lookups_.end_wait(*client);
 }
 
-void Clients::on(const ClientCertificate& certificate, Outputs&) {
-    if (auto* client = connections_.find(certificate.connection))
-        authentication_.add_certificate(*client, certificate.subject);
+void Clients::on(const ClientCertificate& presented, Outputs& out) {
+    auto* client = connections_.find(presented.connection);
+    if (!client || client->phase == Client::Phase::kClosing) return;
+    authentication_.add_certificate(*client, presented.subject);
+    if (presented.certificate) credentials_.add_certificate(*client, *presented.certificate, out);
+}
+
+void Clients::finish_login(ConnectionId connection, bool passed, Outputs& out) {
+    auto* client = connections_.find(connection);
+    if (!client || client->phase == Client::Phase::kClosing) return;
+    if (authentication_.token_synced(*client, passed, out) == Authentication::Verdict::kClose)
+        return replies_.close(*client, out);
+    order_.resume(*client, out);
 }
 
 void Clients::on(const SaslTokenChecked& checked, Outputs& out) {
@@ -236,6 +249,7 @@ void Clients::on(const ClientClosed& closed, Outputs& out) {
         replies_.note_closed(*client);
     }
     release_closed(out);
+    credentials_.closed(*client);
     connections_.remove(*client);
 }
 
@@ -272,6 +286,7 @@ void Clients::on(const ClientInherited& inherited, Outputs& out) {
     auto& client = connections_.at(inherited.connection);
     client.adopt(image);
     authentication_.review_identities(client);
+    credentials_.inherited(client);
     if (client.session == SessionId::kNone) return;
     connections_.make_owner(client);
     watches_.adopt(client.id, image.watches);
@@ -289,6 +304,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     const auto& header = applied.header;
     ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
+    if (header.type == wire::OpCode::kCloseSession) credentials_.session_ended(header.session);
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
     lock_queues_.applied(applied);
     const auto& tenants = core_.machine().state().tenants;
@@ -302,6 +318,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
         auto* opened = order_.answer_write(header, out);
         if (opened) handshakes_.session_created(*opened, header.zxid, out);
     }
+    if (core_.machine().state().credentials.changed_at() == header.zxid) credentials_.changed_by(header.session, out);
     if (!core_.options.audit) return;
     const bool connected = connections_.connection_of(header.session) != ConnectionId::kNone;
     audit_.own(applied, {.ours = connected, .leads = role_.leads()}, out);
@@ -320,6 +337,7 @@ void Clients::state_replaced(Outputs& out) {
     lock_queues_.drop_all();
     queue_lock_events(core_.zxid_applied());
     limiter_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
+    credentials_.review(out);
     handshakes_.state_replaced(out);
 }
 
@@ -330,6 +348,7 @@ void Clients::time_passed(Outputs& out) {
     loads_.time_passed();
     availability_.time_passed();
     handshakes_.time_passed(out);
+    credentials_.review(out);
     feeds_.time_passed();
     snapshots_.time_passed();
     limiter_.reload_rules(out);

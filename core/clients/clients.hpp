@@ -70,6 +70,9 @@ public:
     void on(const ClientInherited& inherited, Outputs& out);
     void on(const ResetStatistics& reset, Outputs& out);
 
+    /// The sync for a token has ended (Authentication::take_unchecked()).
+    void finish_login(ConnectionId connection, bool passed, Outputs& out);
+
     // --- the state changes ---
     /// Call it before applied(), and also during recovery.
     void remember_events(const Applied& applied);
@@ -93,6 +96,8 @@ public:
 
     // --- the parts that the core drives itself ---
     [[nodiscard]] Handshakes& handshakes() { return handshakes_; }
+    [[nodiscard]] Authentication& authentication() { return authentication_; }
+    [[nodiscard]] ClientCredentials& credentials() { return credentials_; }
     [[nodiscard]] RequestOrder& order() { return order_; }
     [[nodiscard]] Replies& replies() { return replies_; }
     [[nodiscard]] ClientWatches& watches() { return watches_; }
@@ -102,6 +107,7 @@ public:
 
     // --- queries ---
     [[nodiscard]] const Handshakes& handshakes() const { return handshakes_; }
+    [[nodiscard]] const ClientCredentials& credentials() const { return credentials_; }
     [[nodiscard]] const Replies& replies() const { return replies_; }
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
     /// So many of the connections are lookups.
@@ -156,6 +162,7 @@ private:
     Reader reader_;
     Lookups lookups_;
     Availability availability_;
+    ClientCredentials credentials_;
     Authentication authentication_;
     RequestOrder order_;
     Handshakes handshakes_;

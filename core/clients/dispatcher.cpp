@@ -75,6 +75,8 @@ void Dispatcher::handle_login(Client& client, const Request& request, Outputs& o
 void Dispatcher::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
     loads_.note(client, request);
+    if (client.only_reads && op != OpCode::kCloseSession)
+        return order_.add_refusal(client, request, ErrorCode::kNoAuth, out);
     if (const auto error = order_.refusal_of(client, request, out); error != ErrorCode::kOk)
         return order_.add_refusal(client, request, error, out);
     if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())

@@ -50,14 +50,15 @@ bool has_submitted_close(const Client& client) {
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
-                       ConnectionTable& connections, Availability& availability, Limiter& limiter, RequestOrder& order,
-                       Replies& replies)
+                       ConnectionTable& connections, Availability& availability, Limiter& limiter,
+                       const ClientCredentials& credentials, RequestOrder& order, Replies& replies)
     : core_(core),
       role_(role),
       router_(router),
       connections_(connections),
       availability_(availability),
       limiter_(limiter),
+      credentials_(credentials),
       order_(order),
       replies_(replies),
       session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}),
@@ -117,6 +118,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
             Event{Event::Kind::kClientAhead, request->session, request->last_zxid_seen, client.status.address});
         return replies_.close(client, out);
     }
+    if (!credentials_.admits(client, request->session)) return replies_.close(client, out);
     ++core_.status.counters.connect_requests;
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
     client.has_read_only_flag = request->read_only.has_value();
@@ -278,7 +280,7 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
 void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kValidating);
     const auto session = client.session;
-    if (valid && !has_moved(session, client)) {
+    if (valid && !has_moved(session, client) && credentials_.admits(client, session)) {
         replies_.disconnect(session, out);
         client.attached_at = role_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
         const auto replicated = core_.sessions.table().all().at(session);

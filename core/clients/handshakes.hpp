@@ -37,6 +37,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/availability.hpp"
+#include "core/clients/client_credentials.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
 #include "core/clients/limiter.hpp"
@@ -60,7 +61,8 @@ class Handshakes {
 public:
     /// The references outlive this.
     Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router, ConnectionTable& connections,
-               Availability& availability, Limiter& limiter, RequestOrder& order, Replies& replies);
+               Availability& availability, Limiter& limiter, const ClientCredentials& credentials, RequestOrder& order,
+               Replies& replies);
 
     /// Determines which session ids are free. Call it before the first client, and with each new leader.
     void begin_session_ids();
@@ -144,6 +146,7 @@ private:
     ConnectionTable& connections_;
     Availability& availability_;
     Limiter& limiter_;
+    const ClientCredentials& credentials_;
     RequestOrder& order_;
     Replies& replies_;
     session::IdSource session_ids_;

@@ -42,7 +42,7 @@ ErrorCode get_acl(const ReadContext& context, const wire::PathRequest& request, 
 ErrorCode get_all_children_number(const ReadContext& context, const wire::PathRequest& request, wire::Encoder& out) {
     const auto found = context.readable(request.path);
     if (!found.node) return found.error;
-    const auto& [acls, tree, quotas, tenants] = context.state;
+    const auto& [acls, tree, quotas, tenants, credentials] = context.state;
     if (tenants.has_below(request.path)) context.core.work.add(tenants.size() * Work::kItem / 4);
     const auto count =
         tree.descendant_count(*found.node) - tenants.nodes_hidden_below(tree, request.path, context.permissions);

@@ -13,16 +13,6 @@ void ReadBarriers::submit(Outputs& out) {
     router_.sync_joined(out);
 }
 
-void ReadBarriers::release(Outputs& out) {
-    while (!waiting_.empty()) {
-        const bool passed = submitted_ != 0 && router_.syncs().passed(waiting_.front().group);
-        if (!passed && !has_expired(waiting_.front())) return;
-        out.items.emplace_back(ReadBarrierEnded{passed});
-        waiting_.pop_front();
-        if (submitted_ != 0) --submitted_;
-    }
-}
-
 bool ReadBarriers::has_expired(const Barrier& barrier) const {
     const auto now = core_.now.monotonic;
     if (now - barrier.since >= kWaitMax) return true;

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
+#include "znode/credential_changes.hpp"
 #include "core/inspect/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -147,6 +148,22 @@ std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemera
     for (std::size_t bytes = 0; entry != slots.end() && max != 0 && bytes < bytes_max; ++entry, --max)
         bytes += list.emplace_back(entry->first.first, tree.path_of(tree.at(entry->second))).second.size();
     return entry == slots.end() ? std::nullopt : std::optional(entry->first);
+}
+
+std::optional<Inspector::KnownCredentials> Inspector::credentials() const {
+    if (residence() != Residence::kInMemory) return std::nullopt;
+    return KnownCredentials{core_.pipeline_.machine().state().credentials.table(), core_.pipeline_.file_tokens(),
+                            core_.clients_.credentials().are_current()};
+}
+
+const CredentialUses& Inspector::credential_uses() const { return core_.clients_.credentials().uses(); }
+
+std::string Inspector::why_refused(std::span<const znode::Credential> records) const {
+    const auto& pipeline = core_.pipeline_;
+    znode::CredentialChanges changes(pipeline.machine().state().credentials, pipeline.file_tokens(), core_.now_.wall);
+    for (const auto& record : records)
+        if (auto why = changes.check(record.fingerprint, znode::text_of(record)); !why.empty()) return why;
+    return {};
 }
 
 znode::LimitRules Inspector::limit_rules() const { return core_.clients_.limit_rules(); }

@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/credential_use.hpp"
 #include "core/full_state.hpp"
 #include "core/inspect/load_stats.hpp"
 #include "core/inspect/tree_query.hpp"
@@ -34,6 +35,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -192,6 +194,17 @@ public:
     [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
     /// Secret: a client that knows the password can hijack the session.
     [[nodiscard]] wire::Password password_of(SessionId id) const;
+
+    /// nullopt while the tree is not in memory. The table is then as it was. Cheap enough for every batch.
+    struct KnownCredentials {
+        const znode::CredentialTable& table;
+        const znode::FileTokens& file_tokens;
+        bool are_current = false;  // false: this member has not served since its start, and may have missed revocations
+    };
+    [[nodiscard]] std::optional<KnownCredentials> credentials() const;
+    [[nodiscard]] const CredentialUses& credential_uses() const;
+    /// Why this member, as the leader, would not write these records in one transaction. Empty: it would.
+    [[nodiscard]] std::string why_refused(std::span<const znode::Credential> records) const;
 
     /// The rules in force, from the options and from the tree.
     [[nodiscard]] znode::LimitRules limit_rules() const;

@@ -200,7 +200,7 @@ std::optional<wire::Id> identity_named(std::string_view text, const znode::State
     const auto scheme = take_until(":", text);
     const bool valid = scheme == "ip"      ? is_ip_address(text)
                        : scheme == "world" ? text == "anyone"
-                       : scheme == "token" ? text == "operator" || text == "application" || text == "reader"
+                       : scheme == "token" ? znode::is_token_name(text)
                                            : scheme == "x509" || scheme == "sasl" || scheme == "digest";
     if (!valid || text.empty()) return std::nullopt;
     const bool lacks_hash = scheme == "digest" && !text.contains(':');
@@ -382,7 +382,7 @@ TenantAnswer TenantQueries::access(const TenantQuestion& question, znode::Identi
         const auto identity = identity_named(text, state(), path);
         if (!identity)
             return refused_question(ErrorCode::kBadArguments,
-                                    "an identity is x509:SUBJECT, sasl:USER, digest:USER, ip:ADDRESS, token:ROLE or "
+                                    "an identity is x509:SUBJECT, sasl:USER, digest:USER, ip:ADDRESS, token:NAME or "
                                     "world:anyone");
         others.push_back(*identity);
         if (names_super_user(*identity, core_.options.authentication)) others.push_back({"super", ""});

@@ -17,7 +17,7 @@ public:
 }  // namespace
 
 std::string stream_of(const znode::State& state, const session::Table& sessions, wire::SnapshotEnd end) {
-    const auto& [acls, tree, quotas, tenants] = state;
+    const auto& [acls, tree, quotas, tenants, credentials] = state;
     std::string bytes;
     wire::SnapshotEncoder out(bytes);
     const auto lists = acls.images();

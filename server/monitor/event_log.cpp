@@ -37,6 +37,7 @@ void log_event(const core::Event& event) {
         case kPasswordIgnored:
         case kReconfigRefused:
         case kAccessRefused:
+        case kCredentialRefused:
         case kPeerLacksFeature:
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return log_info("epoch advanced zxid={}", hex(event.zxid));
@@ -63,6 +64,9 @@ void EventLog::write(const core::Event& event, Zxid applied) {
         warnings_.warn(LogTopic::kClientAccess,
                        std::string_view(event.detail).substr(0, event.detail.find(core::kBeforeRefusedRequest)),
                        [&] { return event.detail; });
+    if (event.kind == core::Event::Kind::kCredentialRefused)
+        warnings_.warn(LogTopic::kClientAuthentication, event.detail,
+                       [&] { return "refused client " + printable(event.detail); });
     if (event.kind == core::Event::Kind::kPeerLacksFeature)
         warnings_.warn(LogTopic::kPeerLacksFeature, event.detail, [&] { return event.detail; });
     if (event.kind == core::Event::Kind::kPasswordIgnored)

@@ -18,7 +18,7 @@ namespace {
 class WrittenCheckpoint final : public storage::SnapshotSource {
 public:
     explicit WrittenCheckpoint(const core::ImportedState& state) : zxid_(state.zxid()) {
-        const auto& [acls, tree, quotas, tenants] = state.state();
+        const auto& [acls, tree, quotas, tenants, credentials] = state.state();
         wire::SnapshotEncoder out(bytes_);
         out.begin_sessions(state.sessions().size());
         for (const auto& [id, timeout] : state.sessions().all())
@@ -95,7 +95,7 @@ private:
 };
 
 void check_state(const core::ImportedState& state, const Model& model) {
-    const auto& [acls, tree, quotas, tenants] = state.state();
+    const auto& [acls, tree, quotas, tenants, credentials] = state.state();
     CHECK(state.sessions().size() == model.sessions().size());
     CHECK(tree.node_count() == model.nodes().size());
     for (const auto& [path, expected] : model.nodes()) {
