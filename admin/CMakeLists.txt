@@ -3,8 +3,8 @@ zabd_folder(zabd_admin LEVEL COLD
 # Called for each audited write, and for each node of an export.
 zabd_unit(zabd_admin hot audit/audit_log audit/audit_records json_text node_json node_values)
 # The way of a read or a write of one node.
-zabd_unit(zabd_admin requests LEVEL WARM auth/access ask body dispatch preconditions read_gate reply router api/tree_reads
-    waiting/*)
+zabd_unit(zabd_admin requests LEVEL WARM auth/access auth/caller_credentials ask body dispatch preconditions read_gate reply router
+    api/tree_reads waiting/*)
 zabd_unit(zabd_admin api LEVEL COLD api/* locks/lock_claim caller_sessions owned/* client_info)
 
 # Embeds the OpenAPI description as a C++ string.

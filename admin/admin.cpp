@@ -2,6 +2,7 @@
 
 #include "admin/audit/audit_log.hpp"
 #include "admin/auth/access.hpp"
+#include "admin/auth/caller_credentials.hpp"
 #include "admin/auth/local_token.hpp"
 #include "admin/auth/token_files.hpp"
 #include "admin/caller_sessions.hpp"
@@ -21,6 +22,7 @@
 #include "base/host_port.hpp"
 #include "config/listeners.hpp"
 #include "net/http/http.hpp"
+#include "server/feed/revoked_certificates.hpp"
 #include "server/runtime.hpp"
 #include "server/system/server_log.hpp"
 
@@ -63,7 +65,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
         : config(given),
           audit(std::move(audit_log)),
           queries(runtime.queries()),
-          ports(io, config, runtime.spare_descriptors()),
+          ports(io, config, runtime.spare_descriptors(), server::revocation_check(runtime.credentials())),
+          credentials(io, queries, gate, runtime.credentials()),
           sessions(io, config, queries, ports.capacity(), gate),
           history_file(config.layout().file(storage::SideFile::kMetricsHistory), disk_jobs),
           slow_requests(config.layout().file(storage::SideFile::kSlowRequests), disk_jobs),
@@ -94,6 +97,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_ensemble_routes(router, services);
         add_limit_routes(router, services);
         add_tenant_routes(router, services);
+        add_credential_routes(router, services);
         add_server_info_routes(router, services);
         add_top_routes(router, services);
         add_load_routes(router, services);
@@ -109,9 +113,13 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (config.admin.enabled) add_routes();
         const Ports::Handlers handlers{
             .endpoint =
-                [this](http::Request request) { return dispatch(router, access, services, std::move(request)); },
+                [this](http::Request request) {
+                    return dispatch(router, access, credentials, services, std::move(request));
+                },
             .teams =
-                [this](http::Request request) { return dispatch(router, team_access, services, std::move(request)); },
+                [this](http::Request request) {
+                    return dispatch(router, team_access, credentials, services, std::move(request));
+                },
             .metrics = [this](http::Request request) { return answer_metrics(std::move(request)); }};
         ZABD_TRY(ports.open(handlers, std::move(inherited)));
         endpoint = ports.find(Ports::Kind::kAdmin);
@@ -151,6 +159,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         token_listeners.clear();
         released = ports.stop();
         token_files.stop();
+        credentials.stop();
         sampler.stop();
         wanted_members.stop();
         sessions.stop();
@@ -172,13 +181,15 @@ struct Admin::Impl final : public server::RuntimeObserver {
             server::log_warning("admin: clients must authenticate, so zabd.admin.anonymousReaders are only monitors");
         const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
         const bool has_port = endpoint || ports.find(Ports::Kind::kTeams) || config.metrics.enabled;
-        if (!has_port && !answers_members && !wanted_members.is_configured()) return;
-        asio::post(io, [this] {
+        const bool serves = has_port || answers_members || wanted_members.is_configured();
+        if (!serves && !token_files.has_files()) return;
+        asio::post(io, [this, serves] {
+            token_files.start();
+            if (!serves) return;
             member_queries.update_members_soon();
             slow_requests.open();
             sampler.start();
             wanted_members.start();
-            if (endpoint) token_files.start();
         });
         if (endpoint)
             token_listeners = announce_local_token(
@@ -199,7 +210,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     // RuntimeObserver
     void add_stats(server::ServerStats& stats) const override {
-        for (const auto& [port, https] : services.https) stats.certificates_expire[port] = https->expires();
+        for (const auto& [port, https] : services.https) stats.tls_ports[port] = https->status();
         stats.wanted_members_objection = wanted_members.objection();
         using enum http::Capacity::Use;
         stats.http_connections = ports.in_use(kConnection);
@@ -257,6 +268,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     server::Queries& queries;
     Ports ports;
     ReadGate gate{config, queries};
+    CallerCredentials credentials;
     WaitList role_waiters;
     CallerSessions sessions;
     TimeSeriesFile history_file;
@@ -272,7 +284,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     Access access;
     Access team_access;
     Access provider_access;
-    TokenFiles token_files{io, config.admin, [this] { access.update_config(config); }};
+    TokenFiles token_files{io, config.admin, [this] { credentials.set_file_tokens(file_tokens_of(config.admin)); }};
     const http::Server* endpoint = nullptr;
     std::vector<net::HandedPort> released;
     TokenListeners token_listeners;
@@ -287,6 +299,9 @@ Result<std::unique_ptr<Admin>> Admin::open(const config::Config& config, server:
                                            std::vector<net::HandedPort> inherited) {
     auto audit = ZABD_TRY(AuditLog::open(config));
     auto impl = std::make_unique<Impl>(with_local_token(config), runtime, std::move(audit));
+    impl->token_files.read_now();
+    impl->credentials.set_file_tokens(file_tokens_of(impl->config.admin));
+    runtime.begin_with(impl->credentials.file_tokens());
     ZABD_TRY(impl->listen(std::move(inherited)));
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }

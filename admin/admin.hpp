@@ -1,12 +1,12 @@
 // The admin endpoint: HTTP server, API, metrics and audit log, on a thread of its own. ZooKeeper clients wait for it
 // only during the short queries that it sends to the runtime.
 //
-// Order     open() binds the ports, start() begins to serve, stop() ends. The runtime must outlive
-//           this object and get observer() before it runs.
+// Order     open() binds the ports, and gives the runtime this member's tokens: call it before the runtime listens.
+//           start() begins to serve, stop() ends. The runtime must outlive this object and get observer() before it runs.
 // Threads   Call open(), start() and stop() from the same thread. The core thread calls observer().
 //
-// With admin.enableServer=false there is no endpoint, but the audit log and the port of the metrics provider still
-// work.
+// With admin.enableServer=false there is no endpoint, but the audit log, the token files and the port of the metrics
+// provider still work.
 #pragma once
 
 #include "base/result.hpp"

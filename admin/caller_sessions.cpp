@@ -86,9 +86,11 @@ void call_without_waiting(server::Queries& queries, const Caller& caller, const 
     });
 }
 
-std::string credentials_of(const Caller& caller, const SessionSecret& secret) {
-    auto credentials = secret.text();
+/// Two tokens or certificates can have the same identities, but end at different times.
+std::string credentials_of(const Caller& caller) {
+    std::string credentials;
     wire::Encoder out(credentials);
+    out.put_counted(caller.certificate ? caller.certificate->key : caller.token);
     for (const auto& identity : caller.identities) {
         out.put_counted(identity.scheme);
         out.put_counted(identity.id);
@@ -199,20 +201,24 @@ CallerClient CallerSessions::connect(const Caller& caller, client::Options optio
 // --- shared sessions -------------------------------------------------------------------------------------------------
 
 asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller, Hold hold) {
+    const auto key = credentials_of(caller);
+    if (const auto kept = shared_.find(key);
+        kept != shared_.end() && kept->second->client->state() == client::State::kAuthFailed)
+        shared_.erase(kept);  // its token had left its file, and is back
     bool has_space = true;
-    if (!shared_.contains(caller.identities) || !gate_.has_quorum()) has_space = co_await require_serving();
-    if (!shared_.contains(caller.identities)) {
+    if (!shared_.contains(key) || !gate_.has_quorum()) has_space = co_await require_serving();
+    if (!shared_.contains(key)) {
         // On a full disk, keep the space reserved for sessions for clients that can still read.
         if (!has_space) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
         make_room_for_shared(hold);
-        shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {}, nullptr)}));
+        shared_.emplace(key, std::make_shared<Shared>(Shared{connect(caller, {}, nullptr)}));
     }
-    const auto session = shared_.at(caller.identities);
+    const auto session = shared_.at(key);
     session->used = Clock::now();
     auto client = session->client;
     if (session->admitted) co_return client;
     const auto [error] = co_await client->sync("/", kAsValue);
-    if (const auto found = shared_.find(caller.identities); error && found != shared_.end() && found->second == session)
+    if (const auto found = shared_.find(key); error && found != shared_.end() && found->second == session)
         shared_.erase(found);
     require_admitted(error);
     session->admitted = true;
@@ -287,6 +293,7 @@ asio::awaitable<server::SessionAnswer> CallerSessions::call_core(const Caller& c
         });
         co_await std::move(calling);
         if (answer.connected || Clock::now() + pause >= deadline) co_return answer;
+        co_await gate_.refuse_revoked(call.session);
         co_await recipes::pause_for(pause);
     }
 }
@@ -354,7 +361,7 @@ asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) { return 
 
 asio::awaitable<CallerClient> CallerSessions::attach_for(const Call& call, std::string lock) {
     const auto secret = require_session(call.request);
-    const SessionTurns::Wish wish{secret.session.id, credentials_of(call.caller, secret), std::move(lock)};
+    const SessionTurns::Wish wish{secret.session.id, secret.text() + credentials_of(call.caller), std::move(lock)};
     const auto deadline = Clock::now() + kQueuedMax;
     CallerClient owner;
     for (TicketPtr place; !owner;) {
@@ -379,6 +386,7 @@ asio::awaitable<CallerClient> CallerSessions::attach_for(const Call& call, std::
             attachments_->add(wish.session, {wish.credentials, std::exchange(place, {}), flags, std::move(made)}, turn);
     }
     if (owner->state() == client::State::kConnected) co_return owner;
+    co_await gate_.refuse_revoked(wish.session);
     const auto [error] = co_await owner->connected(kOperationMax, kAsValue);
     if (error == client::Errc::kSessionExpired) throw RequestFailed{session_ended_reply()};
     if (error) fail_not_serving(kNotConfirmed);

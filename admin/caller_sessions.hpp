@@ -1,10 +1,11 @@
 // The sessions in which HTTP callers write. The core knows the caller's address and identities. So ACLs, limits, flow
 // control and the audit log treat each connection like any client's.
 //
-// - Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax without use,
+// - Requests without X-Zabd-Session share one session per credential and address. It is closed after kIdleMax without use,
 //   or evicted for another caller.
 // - A session from POST /api/v1/sessions is *owned*. It is connected (attached) only for requests with its secret. So
 //   only its owner keeps it alive, and any member can serve the next request.
+// - If the credential that a session has last used is revoked, the session can only expire (core/clients/client_credentials.hpp).
 // - To open, renew or close it takes a server::SessionCall, which needs no descriptor. Writes need a C++ client, whose
 //   connection is a socket pair (owned/attachments.hpp).
 //
@@ -125,8 +126,8 @@ private:
     boost::asio::any_io_executor executor_;
     http::Capacity& capacity_;
     const ReadGate& gate_;
-    std::map<std::vector<wire::Id>, std::shared_ptr<Shared>> shared_;  // by the callers' identities
-    std::vector<http::Permit> shared_permits_;                         // for those beyond shared_own()
+    std::map<std::string, std::shared_ptr<Shared>> shared_;  // by the callers' credentials
+    std::vector<http::Permit> shared_permits_;               // for those beyond shared_own()
     boost::asio::steady_timer idle_timer_;
     std::shared_ptr<SessionTurns> turns_ = std::make_shared<SessionTurns>();
     std::shared_ptr<AttachmentRoom> room_;

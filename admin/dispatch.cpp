@@ -118,8 +118,9 @@ asio::awaitable<http::Response> run_write(const Route& route, Call& call) {
     co_return response;
 }
 
-asio::awaitable<http::Response> answer(const Router& router, Access& access, Services& services,
-                                       http::Request request) {
+asio::awaitable<http::Response> answer(const Router& router, Access& access, CallerCredentials& credentials,
+                                       Services& services, http::Request request) {
+    const auto certificate = credentials.begin(request);
     auto address = access.proxies().caller_address(request.remote_address, request.header("x-forwarded-for"));
     if (!address) co_return error_reply(400, "Refused", "the proxy's entry in X-Forwarded-For is not an IP address");
     request.remote_address = std::move(*address);
@@ -138,14 +139,33 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, Ser
     bool of_team = false;
     if (!is_public && access.depends_on_tenants(request))
         of_team = co_await is_team_certificate(services.queries, request.certificate);
-    auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
-                                     found.route->file_bytes_max != 0, of_team);
+    const auto decide = [&](bool is_synced) {
+        return access.caller_of(request, found.route->needs,
+                                {.known = credentials.known(),
+                                 .now = instant_of(std::chrono::steady_clock::now()),
+                                 .certificate = certificate,
+                                 .accepts_file = found.route->file_bytes_max != 0,
+                                 .of_team = of_team,
+                                 .is_synced = is_synced});
+    };
+    auto decision = decide(!services.config.ensemble);
+    if (const auto* refused = std::get_if<Refused>(&decision); refused && refused->needs_sync) {
+        try {
+            co_await credentials.sync();
+            decision = decide(true);
+        } catch (const RequestFailed&) {
+            decision = Refused{error_reply(503, "NotServing",
+                                           "this server does not know the token, and has no quorum to ask whether it "
+                                           "is new: try another member")};
+        }
+    }
     if (auto* refused = std::get_if<Refused>(&decision)) {
         auto task = refuse(std::move(*refused));
         co_return co_await std::move(task);
     }
     Call call{
         .request = std::move(request), .caller = std::get<Caller>(std::move(decision)), .rest = std::move(found.rest)};
+    if (!found.route->may_revoke_caller) credentials.watch(call.request, call.caller);
     try {
         refuse_unknown_conditions(*found.route, call.request);
         auto task =
@@ -169,9 +189,9 @@ void add_common_headers(http::Response& response) {
     }
 }
 
-asio::awaitable<http::Response> dispatch(const Router& router, Access& access, Services& services,
-                                         http::Request request) {
-    auto task = answer(router, access, services, std::move(request));
+asio::awaitable<http::Response> dispatch(const Router& router, Access& access, CallerCredentials& credentials,
+                                         Services& services, http::Request request) {
+    auto task = answer(router, access, credentials, services, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
     if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // or nginx buffers the events

@@ -5,10 +5,19 @@
 #include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "core/inspect/inspect.hpp"
+#include "znode/credentials.hpp"
 
 #include <utility>
 
 namespace zabd::admin {
+namespace {
+
+bool has_end_mark(const core::Inspector& member, SessionId session) {
+    const wire::Id super{"super", ""};
+    return member.node(znode::end_mark_path(session), {&super, 1}).error == wire::ErrorCode::kOk;
+}
+
+}  // namespace
 
 bool ReadGate::must_be_linearizable(const Route& route, http::Request& request) {
     constexpr const char* kParameter = "linearizable";
@@ -36,13 +45,27 @@ boost::asio::awaitable<void> ReadGate::confirm() const {
 
 boost::asio::awaitable<void> ReadGate::require_open(SessionId session) const {
     const auto is_open = [session](server::QueryContext& context) {
-        return context.core().inspect().session(session).has_value();
+        const auto member = context.core().inspect();
+        return member.session(session).has_value() && !has_end_mark(member, session);
     };
     bool open = co_await ask(queries_, is_open);
     if (open) co_return;
     co_await confirm();  // this member may not have applied the session's creation yet
     open = co_await ask(queries_, is_open);
-    if (!open) throw RequestFailed{session_ended_reply()};
+    if (open) co_return;
+    co_await refuse_revoked(session);
+    throw RequestFailed{session_ended_reply()};
+}
+
+boost::asio::awaitable<void> ReadGate::refuse_revoked(SessionId session) const {
+    const auto query = [session](server::QueryContext& context) {
+        return has_end_mark(context.core().inspect(), session);
+    };
+    const bool revoked = co_await ask(queries_, query);
+    if (revoked)
+        throw RequestFailed{error_reply(410, "SessionExpired",
+                                        "the session's credential has been revoked. It loses its locks and ephemeral "
+                                        "nodes when its timeout has passed")};
 }
 
 void ReadGate::mark_unconfirmed(http::Response& response) const {

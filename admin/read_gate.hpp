@@ -30,8 +30,10 @@ public:
     [[nodiscard]] static bool must_be_linearizable(const Route& route, http::Request& request);
     /// Waits for a read barrier (core/ensemble/read_barriers.hpp). Throws RequestFailed.
     [[nodiscard]] boost::asio::awaitable<void> confirm() const;
-    /// Throws RequestFailed if the session has ended. Does not renew it.
+    /// Throws RequestFailed if the session has ended, or its credential has been revoked. Does not renew it.
     [[nodiscard]] boost::asio::awaitable<void> require_open(SessionId session) const;
+    /// Only for the latter.
+    [[nodiscard]] boost::asio::awaitable<void> refuse_revoked(SessionId session) const;
     void mark_unconfirmed(http::Response& response) const;
 
     /// As the core has last reported it. Only confirm() proves it.

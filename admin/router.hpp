@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,6 +50,7 @@ inline constexpr auto kWritesNodes = RolesNeeded::application_or(AccessRole::kOp
 struct Caller : server::LocalClient {
     AccessRole role = AccessRole::kNobody;
     std::string user;  // as in the audit log: "digest:ben", "token:operator", "anonymous"
+    std::optional<WallTime> token_expires{};
 };
 
 struct Call {
@@ -72,6 +74,7 @@ struct Route {
     std::size_t work_bytes = 0;      // memory reserved before a read's handler runs
     bool reads_state = false;        // the replicated state: see read_gate.hpp
     bool takes_conditions = false;   // see preconditions.hpp
+    bool may_revoke_caller = false;  // so the end of the caller's token does not interrupt it
 };
 
 [[nodiscard]] inline Route reading_state(Route route) {

@@ -64,7 +64,7 @@ struct AdminConfig {
     std::filesystem::path tls_key;               // PEM
     std::optional<tls::Options> tls;             // from these two, or from the stores of other ports
     bool plain_too = false;                      // beside TLS
-    bool needs_certificate = false;              // mTLS: a trusted certificate grants the reader role
+    bool needs_certificate = false;              // mTLS
     std::vector<std::string> trusted_proxies;    // addresses and networks, as in ACLs of the scheme ip
     std::vector<std::string> monitors;           // likewise
     std::vector<std::string> anonymous_readers;  // likewise

@@ -216,7 +216,7 @@ void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("enforce.auth.enabled", as_flag(draft.enforce_auth).shown_by(enforced),
              "refuse clients without an identity of `enforce.auth.schemes`", {.restricts = true});
     keys.add("enforce.auth.schemes", as_list(authentication.enforced_schemes, check_scheme),
-             "a list of `digest`, `ip`, `sasl`, `x509`");
+             "a list of `digest`, `ip`, `sasl`, `token`, `x509`");
     keys.add("DigestAuthenticationProvider.digestAlg", as_digest_algorithm(authentication.digest_algorithm),
              "hash of all digests, such as `SHA-256`. ACLs made with another one no longer match");
     keys.add(
@@ -407,13 +407,16 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("admin.portUnification", as_flag(draft.admin_port_unified),
              "speak both HTTPS and HTTP. Not with `zabd.admin.tlsCertificate`", {.as_given = true});
     keys.add("admin.needClientAuth", as_flag(draft.admin_needs_certificate),
-             "require mTLS. A trusted client certificate grants the reader role",
+             "require mTLS. [Roles](security.md#roles-on-the-http-endpoint) says what a client certificate may do",
              {.controls_access = true, .restricts = true, .as_given = true});
     keys.add("zabd.admin.teamPort", as_number(admin.team_port, {.min = 1, .max = UINT16_MAX}),
              "a further HTTPS port, with the address and stores of `secureClientPort`, at which a client's certificate "
-             "has the role application: [teams help themselves](tenants.md#help-yourself) there");
+             "or an application's issued token has the role application: "
+             "[teams help themselves](tenants.md#help-yourself) there");
     keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operators.certificates).checked_by(check_subject),
              "subject of a certificate that grants this role");
+    keys.add("zabd.admin.readerCertificate.*", as_item_of(admin.readers.certificates).checked_by(check_subject),
+             kAsAbove);
     keys.add("zabd.admin.applicationCertificate.*",
              as_item_of(admin.applications.certificates).checked_by(check_subject), kAsAbove);
 }

@@ -47,7 +47,8 @@ void describe_access(const Config& config, Listener& listener) {
         case kTeams: {
             listener.prefix = "admin: ";
             auto tls = config.client_tls;
-            tls.client_certificate = tls::ClientCertificate::kNeed;
+            if (tls.client_certificate == tls::ClientCertificate::kNone)
+                tls.client_certificate = tls::ClientCertificate::kWant;
             return set(true, tls, false, false);
         }
         case kSecureMetrics:

@@ -114,7 +114,7 @@ public:
 
     /// Throws RequestFailed if the feed cannot go on.
     asio::awaitable<void> read(Clock::time_point deadline) {
-        batch_ = co_await follower_.next(wait_, token_, deadline);
+        batch_ = co_await follower_.next(wait_, deadline);
         if (batch_.failed() && batch_.entries.empty()) throw RequestFailed{failure()};
     }
 
@@ -201,7 +201,6 @@ private:
     Call call_;
     std::string root_;
     FeedOptions wanted_;
-    CallerToken token_{services_.config.admin, call_.request};
     Wait wait_{services_, call_.request, http::Capacity::Use::kWaitingRead};
     Follower follower_{services_, call_, {.root = root_}};
     FeedBatch batch_;

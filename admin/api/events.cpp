@@ -81,7 +81,6 @@ public:
           exchange_(*call.request.exchange),
           memory_(call.request.memory),
           identities_(call.caller.identities),
-          token_(services.config.admin, call.request),
           role_entry_(services.role_waiters.add(call.request)),
           sample_entry_(with_samples ? services.sampler.waiters().add(call.request) : nullptr) {
         for (const auto& path : paths) {
@@ -117,7 +116,6 @@ public:
             if (ended_ || exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
             const auto wake_at = std::min(ask_for_changes(), written + kSilenceMax);
             co_await exchange_.wait_until(wake_at);
-            if (token_.is_revoked()) co_return;
             spacing.expires_at(written + kEventSpacing);
             if (Clock::now() < spacing.expiry()) co_await spacing.async_wait(kAsValue);
             co_await collect();
@@ -268,7 +266,6 @@ private:
     std::shared_ptr<http::Reservation> memory_;
     std::size_t own_bytes_ = 0;
     std::vector<wire::Id> identities_;
-    CallerToken token_;
     bool hidden_by_acls_ = false;
     bool ended_ = false;  // a grant was revoked
     std::map<std::string, Node> nodes_;

@@ -64,7 +64,6 @@ asio::awaitable<ChangeMark> await_change(Services& services, const Call& call, W
                                          std::chrono::milliseconds limit) {
     const auto deadline = Clock::now() + limit;
     const bool deep = watched == WaitsFor::kSubtree;
-    const CallerToken token(services.config.admin, call.request);
     Wait wait(services, call.request, http::Capacity::Use::kWaitingRead);
     Follower follower(services, call,
                       watch_of(znode_path(call), deep ? wire::Depth::kAll : wire::Depth::kNode,
@@ -80,7 +79,7 @@ asio::awaitable<ChangeMark> await_change(Services& services, const Call& call, W
         const bool from_known = deep && known && *known <= state.applied;
         const auto from = from_known ? *known : state.applied;
         follower.move_to({.zxid = from}, from == state.applied);
-        const auto batch = co_await follower.next(wait, token, deadline);
+        const auto batch = co_await follower.next(wait, deadline);
         call.request.memory->reset(0);
         if (const auto last = last_change_in(batch); !deep && last > known) co_return last;
         const bool has_news = batch.failed() || !batch.entries.empty();

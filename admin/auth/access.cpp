@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "config/key_values.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/super_password.hpp"
 
 #include <boost/asio/ip/address.hpp>
 #include <fmt/format.h>
@@ -88,23 +89,41 @@ Refused refused(unsigned status, std::string_view code, std::string_view message
     return {.response = error_reply(status, code, message)};
 }
 
-Refused unauthorized(std::string_view why, std::string_view hint = {}) {
-    auto refusal = refused(401, "Unauthorized", fmt::format("{}{}{}", why, hint.empty() ? "" : ". ", hint));
-    refusal.response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"zabd\", charset=\"UTF-8\"");
-    return refusal;
+Refused unauthorized(std::string_view why, const std::string& hint = {}) {
+    return {Ending{"Unauthorized", why}.reply(hint.empty() ? "" : ". " + hint)};
+}
+
+/// What an Authorization header has. Neither: it is malformed.
+struct Offered {
+    std::optional<std::string> token{};
+    std::string login{};  // user:password
+
+    [[nodiscard]] bool has_issued_token() const { return token && znode::looks_issued(*token); }
+};
+
+Offered offered_in(std::string_view authorization) {
+    const auto blank = authorization.find(' ');
+    const auto scheme = authorization.substr(0, blank);
+    const auto text = blank == authorization.npos ? std::string_view{} : trimmed(authorization.substr(blank));
+    if (equal_but_for_case("bearer", scheme)) return {std::string(text)};
+    const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded
+    if (!plain && !equal_but_for_case("basic", scheme)) return {};
+    auto login = plain ? std::string(text) : from_base64(text).value_or("");
+    if (!login.contains(':')) return {};
+    auto password = login.substr(login.find(':') + 1);
+    return znode::looks_issued(password) ? Offered{std::move(password)} : Offered{.login = std::move(login)};
+}
+
+AccessRole access_role_of(znode::Role role) {
+    return role == znode::Role::kOperator ? AccessRole::kOperator
+           : role == znode::Role::kReader ? AccessRole::kReader
+                                          : AccessRole::kApplication;
 }
 
 Caller named(AccessRole role, std::string user) {
     Caller caller;
     caller.role = role;
     caller.user = std::move(user);
-    return caller;
-}
-
-Caller token_holder(AccessRole role) {
-    const std::string name(name_of(role));
-    auto caller = named(role, "token:" + name);
-    caller.identities.push_back({"token", name});
     return caller;
 }
 
@@ -132,12 +151,32 @@ constexpr std::pair<AccessRole, config::RoleCredentials config::AdminConfig::*> 
     {AccessRole::kOperator, &config::AdminConfig::operators},
 };
 
-Caller certificate_holder(const config::AdminConfig& config, const std::vector<std::string>& subjects) {
-    auto caller = named(AccessRole::kReader, "x509:" + subjects.front());
+std::optional<AccessRole> listed_role(const config::AdminConfig& config, const std::vector<std::string>& subjects) {
+    std::optional<AccessRole> listed;
     for (const auto& [role, credentials] : kGrantedRoles)
-        if (std::ranges::find_first_of(subjects, (config.*credentials).certificates) != subjects.end())
-            caller.role = role;
-    return caller;
+        if (std::ranges::find_first_of(subjects, (config.*credentials).certificates) != subjects.end()) listed = role;
+    return listed;
+}
+
+Refused lacks_role(const Caller& caller, RolesNeeded needs) {
+    const bool is_unlisted = caller.certificate && caller.role == AccessRole::kMonitor;
+    return refused(403, "Forbidden",
+                   fmt::format("this needs the role {}{}; the caller has the role {}{}",
+                               name_of(std::max(needs.least, AccessRole::kReader)),
+                               needs.or_application ? " or application" : "", name_of(caller.role),
+                               is_unlisted ? ". Send a token, or name the certificate's subject in a key such as "
+                                             "zabd.admin.readerCertificate.1"
+                                           : ""));
+}
+
+Refused not_current() {
+    return refused(503, "NotServing",
+                   "this server has not had a quorum since its start, so it cannot know what has been revoked: try "
+                   "another member, or a token of this member's configuration");
+}
+
+Refused not_for_teams() {
+    return refused(403, "Forbidden", "this port takes only client certificates, and tokens issued to applications");
 }
 
 /// A server has no credentials at all only if it could not write its token.
@@ -148,6 +187,26 @@ Refused without_credentials() {
 }
 
 }  // namespace
+
+http::Response Ending::reply(std::string_view more) const {
+    auto response = error_reply(401, code, std::string(why).append(more));
+    response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"zabd\", charset=\"UTF-8\"");
+    return response;
+}
+
+const Ending* ending_of(znode::TokenCheck::Verdict verdict) {
+    using enum znode::TokenCheck::Verdict;
+    static const Ending kEndings[] = {{"Unauthorized", znode::text_of(kUnknown)},
+                                      {"TokenExpired", znode::text_of(kExpired)},
+                                      {"TokenRevoked", znode::text_of(kRevoked)}};
+    return verdict == kValid ? nullptr : &kEndings[verdict == kUnknown ? 0 : verdict == kExpired ? 1 : 2];
+}
+
+const Ending* KnownCredentials::ending_of(const znode::PresentedCertificate& certificate) const {
+    static constexpr Ending kRevoked{"CertificateRevoked", "the certificate has been revoked"};
+    static constexpr Ending kExpired{"CertificateExpired", "the certificate has expired"};
+    return table.is_revoked(certificate) ? &kRevoked : now >= certificate.expires ? &kExpired : nullptr;
+}
 
 Networks::Networks(const std::vector<std::string>& networks) {
     for (const auto& network : networks) entries_.push_back({wire::kRead, {"ip", network}});
@@ -170,8 +229,6 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
 
 void Access::update_config(const config::Config& config) {
     clients_must_authenticate_ = config.requires_authentication();
-    for (const auto& [role, credentials] : kGrantedRoles)
-        (config_.*credentials).tokens = (config.admin.*credentials).tokens;
 }
 
 Access::Access(const config::Config& config, Port port)
@@ -186,6 +243,8 @@ Access::Access(const config::Config& config, Port port)
       digest_algorithm_(config.core.authentication.digest_algorithm),
       digest_identities_(config.core.authentication.digest_enabled),
       metrics_are_open_(!config.admin.metrics_need_credentials()),
+      // Once clients use TLS, a trusted certificate may be any application's.
+      any_certificate_reads_(config.client_tls.key_store.location.empty() && config.admin.readers.certificates.empty()),
       login_limit_(config.core.authentication.failed_logins_max) {
     // The configuration parser does this already; a Config that a test builds by hand may lack it.
     if (!super_digest_.empty() && std::ranges::count(config_.operators.users, super_digest_) == 0)
@@ -230,40 +289,45 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
 
 bool Access::depends_on_tenants(const http::Request& request) const {
     if (port_ == Port::kTeams || request.certificate.empty() || !request.header("authorization").empty()) return false;
-    return certificate_holder(config_, request.certificate).role == AccessRole::kReader;
+    return !listed_role(config_, request.certificate);
 }
 
-std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs, Instant now,
-                                                bool accepts_file, bool of_team) {
+std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs,
+                                                const Circumstances& given) {
+    if (const auto* ending = given.certificate ? given.known.ending_of(*given.certificate) : nullptr)
+        return Refused{ending->reply()};
     if (needs.least == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
-    auto caller = named(AccessRole::kNobody, "anonymous");
-    const bool authorizes = !request.header("authorization").empty();
-    if (port_ == Port::kTeams && (authorizes || request.certificate.empty()))
-        return refused(403, "Forbidden", "this port takes only client certificates, and no tokens or passwords");
-    if (port_ == Port::kTeams || (of_team && depends_on_tenants(request))) {
-        caller = named(AccessRole::kApplication, "x509:" + request.certificate.front());
-    } else if (authorizes && config_.has_credentials()) {
-        auto outcome = log_in(request, now);
-        if (std::holds_alternative<Refused>(outcome)) return outcome;
-        caller = std::get<Caller>(std::move(outcome));
-    } else if (!authorizes && !request.certificate.empty()) {
-        caller = certificate_holder(config_, request.certificate);
-    } else {
-        caller.role = anonymous_role(request.remote_address);
-        if (!needs.admits(caller.role))
-            return config_.has_credentials() ? unauthorized("this needs credentials", token_hint_)
-                                             : without_credentials();
+    auto outcome = identify(request, given);
+    auto* caller = std::get_if<Caller>(&outcome);
+    if (!caller) return outcome;
+    if (port_ == Port::kTeams && caller->role != AccessRole::kApplication) return not_for_teams();
+    if (!needs.admits(caller->role)) {
+        if (caller->user != "anonymous") return lacks_role(*caller, needs);
+        return config_.has_credentials() ? unauthorized("this needs credentials", token_hint_) : without_credentials();
     }
-    if (!needs.admits(caller.role))
-        return refused(403, "Forbidden",
-                       fmt::format("this needs the role {}{}; the caller has the role {}",
-                                   name_of(std::max(needs.least, AccessRole::kReader)),
-                                   needs.or_application ? " or application" : "", name_of(caller.role)));
     if (!is_read(request)) {
-        if (auto refusal = check_write(request, accepts_file)) return std::move(*refusal);
+        if (auto refusal = check_write(request, given.accepts_file)) return std::move(*refusal);
     }
-    add_connection_identities(caller, request);
-    return caller;
+    caller->address = request.remote_address;
+    caller->identities.insert(caller->identities.begin(), {"ip", caller->address});
+    return outcome;
+}
+
+/// If the request has other credentials, its client certificate gives it nothing, because it may belong to a proxy.
+std::variant<Caller, Refused> Access::identify(const http::Request& request, const Circumstances& given) {
+    if (const auto authorization = request.header("authorization"); !authorization.empty()) {
+        const auto offered = offered_in(authorization);
+        if (!offered.has_issued_token() && port_ == Port::kTeams) return not_for_teams();
+        if (offered.has_issued_token() || config_.has_credentials())
+            return offered.token ? token_holder(request, *offered.token, given)
+                                 : password_holder(request, offered.login, given);
+    } else if (given.certificate) {
+        if (!given.known.are_current) return not_current();
+        auto caller = certificate_holder(request, given.of_team);
+        caller.certificate = given.certificate;
+        return caller;
+    }
+    return named(anonymous_role(request.remote_address), "anonymous");
 }
 
 /// Loopback alone proves nothing: a proxy or a tunnel connects from there too.
@@ -273,53 +337,81 @@ AccessRole Access::anonymous_role(const std::string& address) const {
     return metrics_are_open_ || monitors_.contains(address) ? AccessRole::kMonitor : AccessRole::kNobody;
 }
 
-std::variant<Caller, Refused> Access::log_in(const http::Request& request, Instant now) {
-    const auto authorization = request.header("authorization");
-    const bool password = !equal_but_for_case("bearer ", authorization.substr(0, 7));  // tokens are too long to guess
-    if (password && login_limit_.reached(request.remote_address, now))
-        return unauthorized("too many wrong passwords from this address: try again in a minute");
-    if (auto known = authenticated(authorization)) {
-        failures_.erase(request.remote_address);
-        return std::move(*known);
-    }
-    if (password) login_limit_.failed(request.remote_address, now);
-    auto refusal = unauthorized("wrong credentials", token_hint_);
-    refusal.delay = delay_after_failure(request.remote_address, now);
-    return refusal;
-}
-
-/// If the request has other credentials, its client certificate is ignored, because it may belong to a proxy.
-void Access::add_connection_identities(Caller& caller, const http::Request& request) const {
-    caller.address = request.remote_address;
-    caller.identities.insert(caller.identities.begin(), {"ip", caller.address});
-    if (!request.header("authorization").empty()) return;
-    for (const auto& subject : request.certificate) {
+Caller Access::certificate_holder(const http::Request& request, bool of_team) const {
+    const auto unlisted = of_team ? AccessRole::kApplication
+                          : any_certificate_reads_
+                              ? AccessRole::kReader
+                              : std::max(AccessRole::kMonitor, anonymous_role(request.remote_address));
+    const auto& subjects = request.certificate;
+    auto caller =
+        named(port_ == Port::kTeams ? AccessRole::kApplication : listed_role(config_, subjects).value_or(unlisted),
+              "x509:" + subjects.front());
+    for (const auto& subject : subjects) {
         if (same_secret(super_certificate_, subject)) caller.identities.push_back({"super", subject});
         caller.identities.push_back({"x509", subject});
     }
+    return caller;
 }
 
-/// nullopt: wrong credentials.
-std::optional<Caller> Access::authenticated(std::string_view authorization) const {
-    const auto blank = authorization.find(' ');
-    const auto scheme = authorization.substr(0, blank);
-    const auto given = blank == authorization.npos ? std::string_view{} : trimmed(authorization.substr(blank));
+/// Tokens are too long to guess, so they do not count for the limit of logins.
+std::variant<Caller, Refused> Access::token_holder(const http::Request& request, std::string_view token,
+                                                   const Circumstances& given) {
+    auto fingerprint = znode::fingerprint_of(token);
+    auto check = given.known.check_token(fingerprint);
+    const bool is_unknown = check.verdict == znode::TokenCheck::Verdict::kUnknown;
+    if (is_unknown && !znode::looks_issued(token)) return wrong_credentials(request, given.now);
+    if ((is_unknown || check.is_issued) && !given.known.are_current) return not_current();
+    if (is_unknown && !given.is_synced) return Refused{.response = {}, .needs_sync = true};
+    if (const auto* ending = ending_of(check.verdict))
+        return Refused{ending->reply(),
+                       is_unknown ? delay_after_failure(request.remote_address, given.now) : Millis(0)};
+    failures_.erase(request.remote_address);
+    auto caller = named(access_role_of(check.role), "token:" + check.identities.front().id);
+    caller.identities = std::move(check.identities);
+    caller.token = std::move(fingerprint);
+    caller.token_expires = check.expires;
+    return caller;
+}
+
+/// An empty `login` is wrong like any other.
+std::variant<Caller, Refused> Access::password_holder(const http::Request& request, const std::string& login,
+                                                      const Circumstances& given) {
+    const auto now = given.now;
+    if (login_limit_.reached(request.remote_address, now))
+        return unauthorized("too many wrong passwords from this address: try again in a minute");
     std::optional<AccessRole> granted;
-    if (equal_but_for_case("bearer", scheme)) {
-        for (const auto& [role, credentials] : kGrantedRoles)
-            for (const auto& token : (config_.*credentials).tokens)
-                if (same_secret(token, given)) granted = role;
-        return granted ? std::optional(token_holder(*granted)) : std::nullopt;
-    }
-    const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded
-    if (!plain && !equal_but_for_case("basic", scheme)) return std::nullopt;
-    const auto digest = plain ? std::optional(std::string(given)) : from_base64(given);
-    if (!digest || digest->find(':') == std::string::npos) return std::nullopt;
-    const auto identity = znode::digest_identity(*digest);
+    const auto identity = znode::digest_identity(login);
     for (const auto& [role, credentials] : kGrantedRoles)
         if (among((config_.*credentials).users, identity)) granted = role;
-    if (same_secret(super_digest_, znode::digest_identity(*digest, digest_algorithm_))) granted = AccessRole::kOperator;
-    return granted ? std::optional(user_of(*digest, *granted)) : std::nullopt;
+    std::string super_password;  // its fingerprint
+    if (super_digest_.starts_with(login.substr(0, login.find(':')) + ':')) {
+        const auto fingerprint = znode::fingerprint_of(login);
+        const auto check = given.known.check_token(fingerprint);
+        if (check.verdict > znode::TokenCheck::Verdict::kUnknown) return Refused{ending_of(check.verdict)->reply()};
+        const bool is_configured = same_secret(super_digest_, znode::digest_identity(login, digest_algorithm_));
+        if (znode::is_super_password(check, is_configured)) {
+            if (!is_configured && !given.known.are_current) return not_current();
+            granted = AccessRole::kOperator;
+            super_password = fingerprint;
+        }
+    }
+    if (granted && !login.empty()) {
+        failures_.erase(request.remote_address);
+        auto caller = user_of(login, *granted);
+        if (!super_password.empty() && digest_identities_) {
+            caller.identities.insert(caller.identities.begin(), {"super", ""});
+            caller.token = std::move(super_password);
+        }
+        return caller;
+    }
+    login_limit_.failed(request.remote_address, now);
+    return wrong_credentials(request, now);
+}
+
+Refused Access::wrong_credentials(const http::Request& request, Instant now) {
+    auto refusal = unauthorized("wrong credentials", token_hint_);
+    refusal.delay = delay_after_failure(request.remote_address, now);
+    return refusal;
 }
 
 Caller Access::user_of(const std::string& digest, AccessRole role) const {
@@ -332,7 +424,6 @@ Caller Access::user_of(const std::string& digest, AccessRole role) const {
         caller.identities.push_back({"user", name});
         return caller;
     }
-    if (same_secret(super_digest_, identity)) caller.identities.push_back({"super", ""});
     caller.identities.push_back({"digest", identity});
     return caller;
 }

@@ -10,7 +10,9 @@
 //   Where no credentials are needed, three headers protect against blind writes: Origin, Sec-Fetch-Site, and
 //   X-Zabd-Request, which only same-origin scripts can set. A proxy may rewrite Host, so that the admin UI's Origin
 //   looks foreign. X-Zabd-Request then proves the origin, because no CORS preflight ever succeeds.
-// - Secrets are compared in constant time, and always with all configured ones. Unknown user and wrong
+// - Tokens and certificates are judged by the ensemble's credentials, as at every port (znode/credential_table.hpp). A
+//   member that may have missed revocations takes only passwords and the tokens of its own configuration.
+// - Passwords are compared in constant time, and always with all configured ones. Unknown user and wrong
 //   password give the same answer. After a failed login, further refusals to the same address are delayed; correct
 //   credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
 #pragma once
@@ -21,10 +23,12 @@
 #include "core/clients/login_limit.hpp"
 #include "net/http/http.hpp"
 #include "wire/acl.hpp"
+#include "znode/credential_table.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -63,6 +67,44 @@ private:
 struct Refused {
     http::Response response;
     std::chrono::milliseconds delay{0};
+    bool needs_sync = false;  // the token may be new: ask again afterwards, instead of responding
+};
+
+/// Why a credential does not count, or not any longer.
+struct Ending {
+    std::string_view code;
+    std::string_view why;
+
+    /// With status 401.
+    [[nodiscard]] http::Response reply(std::string_view more = {}) const;
+};
+/// Null for a valid token.
+[[nodiscard]] const Ending* ending_of(znode::TokenCheck::Verdict verdict);
+
+/// What this member knows at one moment.
+struct KnownCredentials {
+    znode::CredentialTable table;
+    const znode::FileTokens& files;
+    bool are_current = false;
+    WallTime now{};
+
+    [[nodiscard]] znode::TokenCheck check_token(std::string_view fingerprint) const {
+        return table.check_token(fingerprint, files, now);
+    }
+    /// Null for a valid certificate.
+    [[nodiscard]] const Ending* ending_of(const znode::PresentedCertificate& certificate) const;
+};
+
+using ClientCertificate = std::shared_ptr<const znode::PresentedCertificate>;
+
+/// All that decides about a request, besides itself and the configuration.
+struct Circumstances {
+    KnownCredentials known;
+    Instant now{};
+    ClientCertificate certificate{};  // of the request's connection
+    bool accepts_file = false;        // the body need not be JSON
+    bool of_team = false;             // a tenant names the certificate, which makes it an application
+    bool is_synced = false;           // `known` has all tokens that were issued before the request
 };
 
 class Access {
@@ -75,7 +117,7 @@ public:
     enum class Port : std::uint8_t { kEndpoint, kTeams };
 
     explicit Access(const config::Config& config, Port port = Port::kEndpoint);
-    /// Call after a reconfiguration, which may have closed the last port for anonymous clients, and after a token has changed.
+    /// Call after a reconfiguration, which may have closed the last port for anonymous clients.
     void update_config(const config::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
@@ -86,10 +128,9 @@ public:
     [[nodiscard]] bool depends_on_tenants(const http::Request& request) const;
 
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody:
-    /// everybody is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
-    /// `of_team`: a tenant names the certificate, which makes it an application instead of a reader.
-    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, RolesNeeded needs, Instant now,
-                                                          bool accepts_file = false, bool of_team = false);
+    /// everybody is accepted, as an anonymous caller without a role, unless its certificate has ended.
+    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, RolesNeeded needs,
+                                                          const Circumstances& given);
 
 private:
     struct Failures {
@@ -98,10 +139,14 @@ private:
     };
     [[nodiscard]] bool is_own_host(std::string_view host) const;
     [[nodiscard]] AccessRole anonymous_role(const std::string& address) const;
-    [[nodiscard]] std::variant<Caller, Refused> log_in(const http::Request& request, Instant now);
-    [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
+    [[nodiscard]] std::variant<Caller, Refused> identify(const http::Request& request, const Circumstances& given);
+    [[nodiscard]] Caller certificate_holder(const http::Request& request, bool of_team) const;
+    [[nodiscard]] std::variant<Caller, Refused> token_holder(const http::Request& request, std::string_view token,
+                                                             const Circumstances& given);
+    [[nodiscard]] std::variant<Caller, Refused> password_holder(const http::Request& request, const std::string& login,
+                                                                const Circumstances& given);
     [[nodiscard]] Caller user_of(const std::string& digest, AccessRole role) const;
-    void add_connection_identities(Caller& caller, const http::Request& request) const;
+    [[nodiscard]] Refused wrong_credentials(const http::Request& request, Instant now);
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     config::AdminConfig config_;
@@ -115,6 +160,7 @@ private:
     std::string digest_algorithm_;  // for ACLs and the super user; the user lists always use SHA-1
     bool digest_identities_;
     bool metrics_are_open_;
+    bool any_certificate_reads_;
     bool clients_must_authenticate_ = true;
     core::LoginLimit login_limit_;
     std::map<std::string, Failures> failures_;

@@ -21,6 +21,17 @@ bool is_pipe(const std::filesystem::path& file) {
 
 }  // namespace
 
+/// Two roles can have the same token only without the endpoint. Then the later one here counts, which may do less.
+znode::FileTokens file_tokens_of(const config::AdminConfig& config) {
+    using enum znode::Role;
+    znode::FileTokens tokens;
+    for (const auto& [role, credentials] :
+         {std::pair(kOperator, &config.operators), {kApplication, &config.applications}, {kReader, &config.readers}})
+        for (const auto& token : credentials->tokens)
+            if (!token.empty()) tokens.push_back({znode::fingerprint_of(token), role});
+    return tokens;
+}
+
 TokenFiles::TokenFiles(boost::asio::io_context& io, config::AdminConfig& config, std::function<void()> on_change)
     : io_(io), config_(config), on_change_(std::move(on_change)), timer_(io) {
     using config::AdminConfig;
@@ -30,15 +41,20 @@ TokenFiles::TokenFiles(boost::asio::io_context& io, config::AdminConfig& config,
     }
 }
 
-/// The first read is at once, because a server that reopens after a repair has the tokens of the process's start.
+std::vector<TokenFiles::File> TokenFiles::read(std::vector<File> files) {
+    std::erase_if(files, [](const File& file) { return is_pipe(file.path); });
+    for (auto& file : files) file.tokens = config::read_token_file(file.path);
+    return files;
+}
+
 void TokenFiles::start() {
     if (files_.empty()) return;
-    reader_.post([this, files = files_]() mutable {
-        std::erase_if(files, [](const File& file) { return is_pipe(file.path); });
-        for (auto& file : files) file.tokens = config::read_token_file(file.path);
-        boost::asio::post(io_, [this, files = std::move(files)] {
-            use(files);
-            if (!files_.empty()) timer_.start(std::chrono::seconds(2), [this] { start(); });
+    timer_.start(std::chrono::milliseconds(500), [this] {
+        reader_.post([this, files = files_] {
+            boost::asio::post(io_, [this, files = read(files)] {
+                use(files);
+                start();
+            });
         });
     });
 }

@@ -120,7 +120,7 @@ asio::awaitable<FeedBatch> Follower::take() {
     }
 }
 
-asio::awaitable<FeedBatch> Follower::next(Wait& wait, const CallerToken& token, Wait::Deadline deadline) {
+asio::awaitable<FeedBatch> Follower::next(Wait& wait, Wait::Deadline deadline) {
     using enum Wait::Outcome;
     for (;;) {
         ask();
@@ -130,7 +130,6 @@ asio::awaitable<FeedBatch> Follower::next(Wait& wait, const CallerToken& token, 
         }
         end_wait();
         auto batch = co_await take();
-        if (token.is_revoked()) throw RequestFailed{error_reply(401, "Unauthorized", "the token has been revoked")};
         const bool lags = batch.status == BatchStatus::kMore;
         if (!batch.entries.empty() || batch.failed() || wait.is_over(lags ? Wait::Deadline::max() : deadline))
             co_return batch;

@@ -62,7 +62,7 @@ public:
     [[nodiscard]] boost::asio::awaitable<FeedBatch> take();
 
     /// A batch that has entries or has failed, or an empty one when the wait is over. It outlasts an election.
-    [[nodiscard]] boost::asio::awaitable<FeedBatch> next(Wait& wait, const CallerToken& token, Wait::Deadline deadline);
+    [[nodiscard]] boost::asio::awaitable<FeedBatch> next(Wait& wait, Wait::Deadline deadline);
 
 private:
     struct Lookup;

@@ -9,13 +9,6 @@
 #include <chrono>
 
 namespace zabd::admin {
-namespace {
-
-bool is_valid_token(const config::AdminConfig& admin, std::string_view token) {
-    return admin.operators.has_token(token) || admin.readers.has_token(token) || admin.applications.has_token(token);
-}
-
-}  // namespace
 
 bool Wait::admit() {
     if (permit_) return true;
@@ -44,14 +37,6 @@ http::Response Wait::refusal() const { return too_many_waiting_reply(*request_.c
 bool Wait::is_over(Deadline deadline) const {
     return http::Exchange::Clock::now() >= deadline || request_.exchange->must_answer() || request_.exchange->hung_up();
 }
-
-CallerToken::CallerToken(const config::AdminConfig& admin, const http::Request& request) : admin_(admin) {
-    const std::string_view authorization = request.header("authorization");
-    const auto token = authorization.substr(authorization.find_last_of(" \t") + 1);
-    if (is_valid_token(admin, token)) token_ = token;
-}
-
-bool CallerToken::is_revoked() const { return !token_.empty() && !is_valid_token(admin_, token_); }
 
 http::Response too_many_waiting_reply(const http::Capacity& capacity, std::string_view code) {
     using enum http::Capacity::Use;

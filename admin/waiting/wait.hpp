@@ -9,7 +9,7 @@
 #include "admin/waiting/wait_list.hpp"
 
 #include <cstdint>
-#include <string>
+#include <string_view>
 
 namespace zabd::admin {
 
@@ -46,19 +46,6 @@ private:
     http::Capacity::Use use_;
     http::Permit permit_;
     WaitList::Entry role_entry_;
-};
-
-/// The token of a request that may outlast it.
-class CallerToken {
-public:
-    /// `admin` must outlive the object.
-    CallerToken(const config::AdminConfig& admin, const http::Request& request);
-    /// False for a caller without a token.
-    [[nodiscard]] bool is_revoked() const;
-
-private:
-    const config::AdminConfig& admin_;
-    std::string token_;
 };
 
 [[nodiscard]] http::Response too_many_waiting_reply(const http::Capacity& capacity,

@@ -100,9 +100,10 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
     const auto& stores = draft.config.client_tls;
     if (admin.team_port && (stores.key_store.location.empty() || stores.trust_store.location.empty()))
         return refuse("zabd.admin.teamPort needs ssl.keyStore.location and ssl.trustStore.location");
-    if (!admin.applications.certificates.empty() && !admin.needs_certificate)
-        draft.config.warnings.push_back(
-            name + ": zabd.admin.applicationCertificate has no effect without admin.needClientAuth=true");
+    for (const auto& [key, role] : {std::pair("application", &admin.applications), {"reader", &admin.readers}})
+        if (!role->certificates.empty() && !admin.needs_certificate)
+            draft.config.warnings.push_back(
+                fmt::format("{}: zabd.admin.{}Certificate has no effect without admin.needClientAuth=true", name, key));
     const auto& super = draft.config.core.authentication.super_digest;
     if (!super.empty() && std::ranges::count(admin.operators.users, super) == 0) admin.operators.users.push_back(super);
     const bool lists_addresses = !admin.monitors.empty() || !admin.anonymous_readers.empty();

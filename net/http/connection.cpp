@@ -216,8 +216,10 @@ asio::awaitable<bool> Connection::read_more(std::string& body, std::uint64_t byt
 
 Request Connection::take_request() {
     body_begun_ = woken_ = false;
+    progress_ = Progress::kUnsent;
     auto request = parser_.take_request();
     request.remote_address = remote_address_;
+    request.secured = transport_.tls();
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
     request.exchange = this;
@@ -285,18 +287,35 @@ void Connection::wake() {
     wakeup_.cancel();
 }
 
+void Connection::interrupt(const Response& refusal) {
+    const bool next_has_begun = parser_.has_begun() || transport_.has_input();
+    if (phase_ == Phase::kLingering || (has_responded() && next_has_begun)) return;
+    if (progress_ == Progress::kUnsent) {
+        const auto head = response_head(refusal, {.is_http_1_1 = parser_.accepts_chunks()});
+        transport_.write_some(parser_.is_head() ? head : head + refusal.body);
+    } else if (progress_ == Progress::kBetweenEvents) {
+        const auto event = fmt::format("event: end\ndata: {}\n", refusal.body);  // the body ends its line
+        transport_.write_some(parser_.accepts_chunks() ? fmt::format("{:x}\r\n{}\r\n0\r\n\r\n", event.size(), event)
+                                                       : event);
+    }
+    hung_up_ = true;
+    close();
+}
+
 // --- responses -------------------------------------------------------------------------------------------------------
 
 /// True: another request may follow.
 asio::awaitable<bool> Connection::send(const Response& response) {
     reusable_ = reusable_ && parser_.state() == Parser::State::kComplete && parser_.wants_keep_alive() &&
                 (!response.stream || parser_.accepts_chunks()) && !(shared_->paused && transport_.tls());
+    progress_ = Progress::kSending;
     const auto body = parser_.is_head() || response.stream ? std::string_view() : response.body;
     auto head = response_head(response, {.is_http_1_1 = parser_.accepts_chunks(), .keep_alive = reusable_});
     if (body.size() <= kCopiedBytesMax) head.append(body);
     if (const auto rest = transport_.write_some(head); !rest.empty()) co_await send_bytes(rest);
     if (body.size() > kCopiedBytesMax) co_await send_bytes(body);
     if (response.stream && !parser_.is_head() && transport_.is_open()) co_await send_stream(response);
+    progress_ = Progress::kSent;
     co_return reusable_&& transport_.is_open();
 }
 
@@ -309,6 +328,7 @@ asio::awaitable<void> Connection::send_refusal(unsigned status, std::string_view
 
 asio::awaitable<void> Connection::send_stream(const Response& response) {
     bool complete = false;
+    if (response.content_type == "text/event-stream") progress_ = Progress::kBetweenEvents;
     try {
         co_await response.stream(*this);
         complete = true;
@@ -320,6 +340,7 @@ asio::awaitable<void> Connection::send_stream(const Response& response) {
     } catch (...) {
         report_failure(kNoException);
     }
+    progress_ = Progress::kSending;
     // If the last chunk is missing, the client knows that the response is incomplete.
     if (complete && parser_.accepts_chunks()) co_await send_bytes("0\r\n\r\n");
     if (!complete) transport_.close();
@@ -327,6 +348,7 @@ asio::awaitable<void> Connection::send_stream(const Response& response) {
 
 asio::awaitable<void> Connection::write(std::string_view bytes) {
     if (bytes.empty()) co_return;  // a chunk of size 0 would end the body
+    const auto between_writes = std::exchange(progress_, Progress::kSending);
     auto framed = parser_.accepts_chunks() ? fmt::format("{:x}\r\n", bytes.size()) : std::string{};
     if (bytes.size() > kCopiedBytesMax) {
         co_await send_bytes(framed);
@@ -338,6 +360,7 @@ asio::awaitable<void> Connection::write(std::string_view bytes) {
     if (parser_.accepts_chunks()) framed.append("\r\n");
     const bool taken = co_await send_bytes(framed);
     if (!taken) throw boost::system::system_error(asio::error::broken_pipe);
+    progress_ = between_writes;
 }
 
 asio::awaitable<bool> Connection::send_bytes(std::string_view bytes) {

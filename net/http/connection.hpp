@@ -61,6 +61,8 @@ public:
 
 private:
     enum class Phase : std::uint8_t { kIdle, kHead, kBusy, kLingering, kClosed };
+    /// Of the response to the last request.
+    enum class Progress : std::uint8_t { kUnsent, kSending, kBetweenEvents, kSent };
     void enter(Phase phase);
     [[nodiscard]] std::list<Connection*>& list() const;
     [[nodiscard]] bool can_be_handed_over() const { return phase_ == Phase::kIdle && transport_.tls() == nullptr; }
@@ -84,6 +86,9 @@ private:
     [[nodiscard]] bool hung_up() override;
     [[nodiscard]] bool must_answer() const override { return shared_->paused; }
     boost::asio::awaitable<void> wait_until(Clock::time_point deadline) override;
+    [[nodiscard]] std::shared_ptr<void>& attachment() override { return attachment_; }
+    [[nodiscard]] bool has_responded() const override { return progress_ == Progress::kSent; }
+    void interrupt(const Response& refusal) override;
 
     std::shared_ptr<Shared> shared_;
     Permit permit_;
@@ -100,6 +105,8 @@ private:
     bool body_begun_ = false;
     bool reusable_ = true;  // false: this response is the last
     bool hung_up_ = false;
+    Progress progress_ = Progress::kSent;
+    std::shared_ptr<void> attachment_;
 
     boost::asio::steady_timer wakeup_;
     bool woken_ = false;

@@ -47,6 +47,8 @@ inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
 /// The client has disconnected or timed out, or its chunks are malformed or too large. The server responds if it can.
 struct BrokenBody {};
 
+struct Response;
+
 /// What a handler can do with its request's connection, until the response is sent.
 class Exchange {
 public:
@@ -63,6 +65,15 @@ public:
     /// Ends the present wait, or else the next one.
     virtual void wake() = 0;
 
+    /// For what the handler remembers of a connection. As long as that exists, it may use the next two.
+    [[nodiscard]] virtual std::shared_ptr<void>& attachment() = 0;
+    /// Whether the whole response to the last request has been sent.
+    [[nodiscard]] virtual bool has_responded() const = 0;
+    /// Closes the connection at once, unless it has responded and another request has begun. Nothing more of the
+    /// handler's response is sent, and it sees a hang-up. If possible, the client gets `refusal`: as the response, or
+    /// as the data of the last event, "end", of an event stream. Another stream lacks its last chunk.
+    virtual void interrupt(const Response& refusal) = 0;
+
 protected:
     ~Exchange() = default;
 };
@@ -76,6 +87,7 @@ struct Request {
     std::string remote_address;  // IP address of the socket; behind a trusted proxy, dispatch() sets the caller's
     bool tls = false;
     std::vector<std::string> certificate{};  // mTLS: spellings of the verified client's subject, if any
+    const tls::Stream* secured = nullptr;    // if `tls`; valid until the handler first waits
     Exchange* exchange = nullptr;
     Capacity* capacity = nullptr;  // of its port
 

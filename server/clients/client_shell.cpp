@@ -1,6 +1,7 @@
 #include "server/clients/client_shell.hpp"
 
 #include "base/assert.hpp"
+#include "server/feed/revoked_certificates.hpp"
 #include "wire/frame.hpp"
 
 #include <algorithm>
@@ -32,7 +33,8 @@ void ClientShell::connect(const LocalClient& client, Descriptor socket) {
     net::ConnectionImage fresh;
     fresh.socket = std::move(socket);
     const auto connection = server_->adopt(std::move(fresh), client.address);
-    core_.submit(core::ClientOpened{connection, client.address, 0, client.identities});
+    core_.submit(
+        core::ClientOpened{connection, client.address, 0, client.identities, client.token, client.certificate.get()});
 }
 
 ConnectionId ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues,
@@ -88,8 +90,11 @@ void ClientShell::on_open(ConnectionId connection, std::string_view address, std
     core_.submit(core::ClientOpened{connection, address, port});
 }
 
-void ClientShell::on_certificate(ConnectionId connection, std::string_view subject) {
-    core_.submit(core::ClientCertificate{connection, subject});
+void ClientShell::on_certificate(ConnectionId connection, const tls::CertificateFacts& certificate,
+                                 std::span<const std::string> spellings) {
+    const auto presented = presented_certificate(certificate);
+    core_.submit(core::ClientCertificate{connection, spellings.front(), &presented});
+    for (const auto& spelling : spellings.subspan(1)) core_.submit(core::ClientCertificate{connection, spelling});
 }
 
 void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
@@ -117,6 +122,7 @@ void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_v
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
     feed_.execute_outputs();
+    if (!server_->is_open(connection)) return;  // the core has refused its certificate
     if (auto listing = words_.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
     } else if (word == "hlth") {

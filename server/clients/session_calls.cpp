@@ -25,7 +25,8 @@ void SessionCalls::begin(const LocalClient& client, const SessionCall& call, Ses
     request.session = call.session;
     request.password = std::string_view(call.password.data(), call.password.size());
     const auto frame = wire::encoded(request);
-    core_.submit(core::ClientOpened{connection, client.address, 0, client.identities});
+    core_.submit(
+        core::ClientOpened{connection, client.address, 0, client.identities, client.token, client.certificate.get()});
     core_.submit_frame({connection, frame});
     // By the time of the connect reply, a quick owner would have taken its session back.
     if (call.request == wire::OpCode::kCloseSession) send_request(connection, running);

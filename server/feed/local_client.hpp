@@ -8,7 +8,9 @@
 #include "wire/connect.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/opcodes.hpp"
+#include "znode/credential.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +20,9 @@ namespace zabd::server {
 struct LocalClient {
     std::string address{};
     std::vector<wire::Id> identities{};  // for ACLs, limits and the audit log. The first is that of its address
+    // What it has these from, so that a revocation closes its connections. `token` is a fingerprint.
+    std::string token{};
+    std::shared_ptr<const znode::PresentedCertificate> certificate{};
 };
 
 /// A connection that opens or resumes a session, sends at most one request, and hangs up.

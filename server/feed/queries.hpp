@@ -42,11 +42,13 @@ protected:
     ~QueryContext() = default;
 };
 
-/// What a query may do besides, if it asks for this type. The first four have taken effect when they return.
+/// What a query may do besides, if it asks for this type. The first six have taken effect when they return.
 class CommandContext : public QueryContext {
 public:
     virtual void step_down() = 0;
     virtual void rotate_key(const core::RotateKey& key) = 0;
+    virtual void set_file_tokens(const znode::FileTokens& tokens) = 0;
+    virtual void note_use(std::string_view fingerprint, const core::CredentialUse& use) = 0;
     /// Passes all changes on to the checkpoint.
     virtual void flush_images() = 0;
     /// As the four-letter words srst and crst do.

@@ -92,7 +92,8 @@ def test_a_certificate_without_a_tenant_sees_no_clients(member, certificates):
 
 def test_at_the_endpoint_a_certificate_that_may_write_in_a_tenant_is_an_application(tmp_path, certificates):
     writer, reader = Team(certificates, "writer"), Team(certificates, "reader")
-    config = secured.secure_settings(certificates, **{"admin.needClientAuth": "true"})
+    config = secured.secure_settings(certificates, **{"admin.needClientAuth": "true",
+                                                      "zabd.admin.anonymousReaders": harness.HOST})
     with admin_server(tmp_path, config) as server:
         def as_operator(method, path, body=None):
             assert server.http(method, f"/api/v1/{path}", body=body, context=reader.tls).status < 300

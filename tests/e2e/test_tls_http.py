@@ -20,24 +20,28 @@ def curl(certificates: Certificates, own: Certificate | None, port: int, path: s
 
 
 def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.Path) -> None:
-    ann = certificates.authority.issue("ann")
+    ann, ben = certificates.authority.issue("ann"), certificates.authority.issue("ben")
     settings = {"ssl.quorum.keyStore.location": certificates.server.pem, "admin.forceHttps": "true",
                 "ssl.quorum.trustStore.location": certificates.authority.certificate, "admin.needClientAuth": "true",
-                "zabd.admin.operatorCertificate.1": "CN=ann", "zabd.admin.applicationCertificate.1": "CN=job"}
+                "zabd.admin.operatorCertificate.1": "CN=ann", "zabd.admin.applicationCertificate.1": "CN=job",
+                "zabd.admin.readerCertificate.1": "CN=ben"}
     with admin_server(tmp_path, {**secure_settings(certificates), **settings}, tokens=False) as server:
         assert "x509:CN=ann" in curl(certificates, ann, server.admin_port, "/api/v1/whoami")
-        assert "reader" in curl(certificates, certificates.app, server.admin_port, "/api/v1/whoami")
+        assert "reader" in curl(certificates, ben, server.admin_port, "/api/v1/whoami")
+        assert "ruok" in curl(certificates, certificates.app, server.admin_port, "/commands/ruok")
+        unlisted = server.http("GET", "/api/v1/tree/", token=None, context=context(certificates, certificates.app))
+        assert unlisted.status == 403 and "zabd.admin.readerCertificate" in unlisted.text
         assert "application" in curl(certificates, certificates.authority.issue("job"), server.admin_port,
                                      "/api/v1/whoami")
         for own in (None, certificates.stranger):
             assert curl(certificates, own, server.admin_port, "/api/v1/whoami") == ""
-        for own, status in ((certificates.app, 403), (ann, 202)):
+        for own, status in ((ben, 403), (ann, 202)):
             tls = context(certificates, own)
             assert server.http("POST", "/api/v1/renew-session-key", token=None, context=tls).status == status
         own_node = {"acl": [{"scheme": "x509", "id": "CN=ann", "perms": "r"}]}
         assert server.http("POST", "/api/v1/tree/anns", body=own_node, token=None,
                            context=context(certificates, ann)).status == 201
-        for own, status in ((certificates.app, 403), (ann, 200)):
+        for own, status in ((ben, 403), (ann, 200)):
             tls = context(certificates, own)
             assert server.http("GET", "/api/v1/raw/anns", token=None, context=tls).status == status
 

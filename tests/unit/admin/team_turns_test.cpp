@@ -45,6 +45,9 @@ struct TurnTakers final : http::Exchange {
 
     boost::asio::awaitable<bool> read_more(std::string&, std::uint64_t) override { co_return false; }
     bool hung_up() override { return false; }
+    std::shared_ptr<void>& attachment() override { return attached; }
+    [[nodiscard]] bool has_responded() const override { return false; }
+    void interrupt(const http::Response&) override {}
     [[nodiscard]] bool must_answer() const override { return stops; }
     boost::asio::awaitable<void> wait_until(Clock::time_point) override {
         co_await boost::asio::post(io, boost::asio::use_awaitable);
@@ -52,6 +55,7 @@ struct TurnTakers final : http::Exchange {
     void wake() override {}
 
     bool stops = false;
+    std::shared_ptr<void> attached;
     std::deque<Taker> takers;
     TeamTurns turns;
     boost::asio::io_context io;

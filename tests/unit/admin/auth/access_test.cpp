@@ -1,5 +1,7 @@
 #include "admin/auth/access.hpp"
 
+#include "admin/auth/token_files.hpp"
+#include "base/base64.hpp"
 #include "tests/catch.hpp"
 
 #include <optional>
@@ -57,6 +59,48 @@ const Caller& caller(const std::variant<Caller, Refused>& decision) {
 }
 
 constexpr Instant kNow{1'000'000ms};
+
+/// An Access, and what its member knows.
+struct Guarded {
+    explicit Guarded(const config::Config& config, Access::Port port = Access::Port::kEndpoint)
+        : access(config, port), files(file_tokens_of(config.admin)) {}
+
+    std::variant<Caller, Refused> caller_of(const http::Request& asked, RolesNeeded needs = kReadsNodes,
+                                            Instant now = kNow) {
+        return access.caller_of(asked, needs,
+                                {.known = {table, files, is_current, WallTime{1000}},
+                                 .now = now,
+                                 .certificate = certificate,
+                                 .is_synced = is_synced});
+    }
+    void store(znode::Credential credential) { table = table.with(credential.fingerprint, {{credential, Zxid{}}}); }
+    /// Returns the header with the new token.
+    std::string issue(znode::Credential credential) {
+        const auto token = "zabd_" + std::string(64, static_cast<char>('0' + table.size()));
+        credential.fingerprint = znode::fingerprint_of(token);
+        store(std::move(credential));
+        return "Bearer " + token;
+    }
+    http::Request with_certificate(const std::string& subject, WallTime expires = WallTime{2000}) {
+        certificate = std::make_shared<znode::PresentedCertificate>(
+            znode::PresentedCertificate::of(znode::fingerprint_of("key of " + subject), subject, {}, expires));
+        auto made = request();
+        made.certificate = {subject};
+        return made;
+    }
+
+    Access access;
+    znode::FileTokens files;
+    znode::CredentialTable table;
+    ClientCertificate certificate;
+    bool is_current = true;
+    bool is_synced = false;
+};
+
+bool is_refusal(const std::variant<Caller, Refused>& decision, unsigned status, const std::string& code) {
+    const auto& response = refused(decision).response;
+    return response.status == status && response.body.contains('"' + code + '"');
+}
 
 }  // namespace
 
@@ -163,7 +207,7 @@ TEST_CASE("a forwarded address counts as far as trusted proxies have written it"
 }
 
 TEST_CASE("without credentials the anonymous readers read and nobody writes", "[admin][access]") {
-    Access access{open_config()};
+    Guarded access{open_config()};
     CHECK(caller(access.caller_of(request(), AccessRole::kReader, kNow)).role == AccessRole::kReader);
     CHECK(caller(access.caller_of(with("Bearer anything"), AccessRole::kReader, kNow)).user == "anonymous");
     const auto answer = access.caller_of(request("PUT", {{"x-zabd-request", "1"}}), AccessRole::kOperator, kNow);
@@ -187,7 +231,7 @@ TEST_CASE("metrics are closed by readers' credentials and by an address that oth
     CAPTURE(address, given);
     const bool others_reach_it = address != "127.0.0.1" && address != "::1";
 
-    Access access{config};
+    Guarded access{config};
     const auto status = [&](const std::string& method, const std::string& authorization) {
         decltype(http::Request::headers) headers{{"x-zabd-request", "1"}};
         if (!authorization.empty()) headers["authorization"] = authorization;
@@ -240,7 +284,7 @@ TEST_CASE("who has which role by what", "[admin][access]") {
         {"basic c3VwZXI6c2VjcmV0", AccessRole::kOperator, "digest:super", {{"super", ""}, {"digest", kSuper}}},
     }));
     CAPTURE(c.authorization);
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     const auto decision = access.caller_of(with(c.authorization), AccessRole::kReader, kNow);
     const auto& who = caller(decision);
     CHECK(who.role == c.role);
@@ -271,19 +315,19 @@ TEST_CASE("credentials that are missing or wrong", "[admin][access]") {
         "an-operators-token",
     }));
     CAPTURE(authorization);
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     const auto decision = access.caller_of(with(authorization), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.status == 401);
     CHECK(refused(decision).delay > 0ms);
     // The same for all, so that it tells nothing of which users there are.
-    Access other{guarded_config()};
+    Guarded other{guarded_config()};
     const auto unknown = other.caller_of(with("Basic Y2FybDpzZWNyZXQ="), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.body == refused(unknown).response.body);
     CHECK(refused(decision).response.headers == refused(unknown).response.headers);
 }
 
 TEST_CASE("a browser is asked for credentials at once", "[admin][access]") {
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     const auto decision = access.caller_of(request(), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.status == 401);
     CHECK(refused(decision).delay == 0ms);
@@ -294,13 +338,13 @@ TEST_CASE("a browser is asked for credentials at once", "[admin][access]") {
 }
 
 TEST_CASE("health and the page ask for nothing", "[admin][access]") {
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     CHECK(caller(access.caller_of(request(), AccessRole::kNobody, kNow)).role == AccessRole::kNobody);
     CHECK(caller(access.caller_of(with("Bearer wrong"), AccessRole::kNobody, kNow)).role == AccessRole::kNobody);
 }
 
 TEST_CASE("a reader may not write", "[admin][access]") {
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     const auto asked =
         request("PUT", {{"authorization", std::string("Bearer ") + kReaderToken}, {"x-zabd-request", "1"}});
     CHECK(refused(access.caller_of(asked, AccessRole::kOperator, kNow)).response.status == 403);
@@ -326,7 +370,7 @@ TEST_CASE("what a write has to have", "[admin][access]") {
     if (!c.request_header.empty()) asked.headers["x-zabd-request"] = c.request_header;
     if (!c.content_type.empty()) asked.headers["content-type"] = c.content_type;
     asked.body_bytes = c.body.size();
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     const auto decision = access.caller_of(asked, AccessRole::kOperator, kNow);
     if (c.status == 0) {
         CHECK(caller(decision).role == AccessRole::kOperator);
@@ -336,7 +380,7 @@ TEST_CASE("what a write has to have", "[admin][access]") {
 }
 
 TEST_CASE("who fails again and again waits longer, who is right never does", "[admin][access]") {
-    Access access{guarded_config()};
+    Guarded access{guarded_config()};
     auto last = 0ms;
     for (int round = 0; round < 20; ++round) {
         const auto decision = access.caller_of(with("Bearer wrong"), AccessRole::kReader, kNow);
@@ -359,8 +403,94 @@ TEST_CASE("who fails again and again waits longer, who is right never does", "[a
 TEST_CASE("with digests switched off a user has a role but no identity for ACLs", "[admin][access]") {
     auto config = guarded_config();
     config.core.authentication.digest_enabled = false;
-    Access access{config};
+    Guarded access{config};
     const auto decision = access.caller_of(with("Basic YW5uOnNlY3JldA=="), AccessRole::kReader, kNow);
     CHECK(caller(decision).role == AccessRole::kOperator);
     CHECK(caller(decision).identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}, {"user", "ann"}});
+}
+
+TEST_CASE("an issued token has its role and its name, as a bearer or as a password", "[admin][access]") {
+    Guarded access{GENERATE(open_config(), guarded_config())};
+    const auto bearer = access.issue({.name = "alice", .role = znode::Role::kReader, .expires = WallTime{1001}});
+    const auto decision =
+        access.caller_of(with(GENERATE(true, false) ? bearer : "Basic " + base64_of("any:" + bearer.substr(7))));
+    CHECK(caller(decision).role == AccessRole::kReader);
+    CHECK(caller(decision).user == "token:alice");
+    CHECK(caller(decision).identities ==
+          std::vector<wire::Id>{{"ip", "127.0.0.1"}, {"token", "alice"}, {"token", "reader"}});
+    CHECK(caller(decision).token == znode::fingerprint_of(bearer.substr(7)));
+    CHECK(caller(decision).token_expires == WallTime{1001});
+    CHECK(is_refusal(access.caller_of(with(bearer), AccessRole::kOperator), 403, "Forbidden"));
+}
+
+TEST_CASE("a refusal says why a token does not count", "[admin][access]") {
+    Guarded access{guarded_config()};
+    const auto expired = access.issue({.name = "old", .expires = WallTime{1000}});
+    const auto revoked = access.issue({.name = "leaked", .revoked = WallTime{1}});
+    access.store({.kind = znode::Credential::Kind::kFileToken,
+                  .fingerprint = znode::fingerprint_of(kReaderToken),
+                  .revoked = WallTime{1}});
+    CHECK(is_refusal(access.caller_of(with(expired)), 401, "TokenExpired"));
+    CHECK(is_refusal(access.caller_of(with(revoked)), 401, "TokenRevoked"));
+    CHECK(is_refusal(access.caller_of(with(std::string("Bearer ") + kReaderToken)), 401, "TokenRevoked"));
+}
+
+TEST_CASE("only an unknown token that looks issued is worth a sync", "[admin][access]") {
+    Guarded access{guarded_config()};
+    const auto unknown = with("Bearer zabd_" + std::string(64, 'f'));
+    CHECK_FALSE(refused(access.caller_of(with("Bearer zabd_f"))).needs_sync);
+    CHECK(refused(access.caller_of(unknown)).needs_sync);
+    access.is_synced = true;
+    const auto decision = access.caller_of(unknown);
+    CHECK(is_refusal(decision, 401, "Unauthorized"));
+    CHECK(refused(decision).delay > 0ms);
+}
+
+TEST_CASE("a member that may have missed revocations takes only its own tokens and passwords", "[admin][access]") {
+    Guarded access{guarded_config()};
+    access.is_current = false;
+    CHECK(is_refusal(access.caller_of(with(access.issue({.name = "shop"}))), 503, "NotServing"));
+    CHECK(is_refusal(access.caller_of(with("Bearer zabd_" + std::string(64, 'f'))), 503, "NotServing"));
+    CHECK(caller(access.caller_of(with(std::string("Bearer ") + kOperatorToken))).role == AccessRole::kOperator);
+    CHECK(caller(access.caller_of(with("Basic YW5uOnNlY3JldA=="))).role == AccessRole::kOperator);
+    const auto asked = access.with_certificate("CN=ann");
+    CHECK(is_refusal(access.caller_of(asked), 503, "NotServing"));
+    CHECK(caller(access.caller_of(asked, AccessRole::kNobody)).role == AccessRole::kNobody);
+}
+
+TEST_CASE("a certificate that has ended gets nothing, whatever else its caller has", "[admin][access]") {
+    Guarded access{guarded_config()};
+    CHECK(is_refusal(access.caller_of(access.with_certificate("CN=old", WallTime{1000})), 401, "CertificateExpired"));
+    auto asked = access.with_certificate("CN=ann");
+    access.store({.kind = znode::Credential::Kind::kCertificate,
+                  .fingerprint = access.certificate->key,
+                  .revoked = WallTime{1}});
+    CHECK(is_refusal(access.caller_of(asked, AccessRole::kNobody), 401, "CertificateRevoked"));
+    asked.headers["authorization"] = std::string("Bearer ") + kOperatorToken;
+    CHECK(is_refusal(access.caller_of(asked), 401, "CertificateRevoked"));
+}
+
+TEST_CASE("a certificate without a role reads only where it cannot be an application's", "[admin][access]") {
+    auto config = guarded_config();
+    const auto role_of = [&](const std::string& subject) {
+        Guarded access{config};
+        return caller(access.caller_of(access.with_certificate(subject), AccessRole::kMonitor)).role;
+    };
+    CHECK(role_of("CN=app") == AccessRole::kReader);
+    SECTION("clients use TLS") { config.client_tls.key_store.location = "/server.pem"; }
+    SECTION("readers are listed") {
+        config.admin.readers.certificates = {"CN=ben"};
+        CHECK(role_of("CN=ben") == AccessRole::kReader);
+    }
+    CHECK(role_of("CN=app") == AccessRole::kMonitor);
+}
+
+TEST_CASE("the port of teams takes no tokens but those issued to applications", "[admin][access]") {
+    Guarded access{guarded_config(), Access::Port::kTeams};
+    const auto tenants = access.caller_of(with(access.issue({.name = "shop", .tenant = "shop"})));
+    CHECK(caller(tenants).identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}, {"token", "shop"}});
+    for (const auto& other :
+         {access.issue({.name = "root", .role = znode::Role::kOperator}), std::string("Bearer ") + kOperatorToken,
+          std::string("Basic YW5uOnNlY3JldA=="), std::string()})
+        CHECK(is_refusal(access.caller_of(with(other)), 403, "Forbidden"));
 }
