@@ -78,7 +78,9 @@ async function begin() {
     try {
         who = await whoami();
     } catch (error) {
-        if (error.status !== 401) document.body.replaceChildren(h('div.start', errorBox(error, begin)));
+        // A certificate may have no role. A member without a quorum may not know whether a token is still valid.
+        if (error.status === 403 || (error.status === 503 && api.credentials())) askForCredentials(error);
+        else if (error.status !== 401) document.body.replaceChildren(h('div.start', errorBox(error, begin)));
         return;
     }
     if (who.role === 'application') return askForCredentials(new Error('this page needs the role reader or operator'));

@@ -48,6 +48,7 @@ export function signIn(trouble, done, { goBack = null, hint = null } = {}) {
         ),
         by_token,
         by_password,
+        h('p.hint', 'An operator gives you a token of your own with ', h('code', 'zabctl credential issue'), '.'),
         hint ? h('p.hint.token-place', hint) : null,
         h('button.primary', { type: 'submit' }, 'Sign in'),
         goBack ? h('button', { type: 'button', on: { click: goBack } }, 'Continue read-only') : null,

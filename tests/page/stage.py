@@ -24,10 +24,12 @@ from kazoo.exceptions import NodeExistsError  # noqa: E402
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl  # noqa: E402
 
 import admin  # noqa: E402
+import credential_records  # noqa: E402
 import harness  # noqa: E402
 import mixed  # noqa: E402
 import nginx  # noqa: E402
 import timings  # noqa: E402
+import wire  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
 from waiting import SECONDS  # noqa: E402
 
@@ -116,6 +118,14 @@ class Stage:
         """Everybody has `perms` on the node."""
         self._client.set_acls(order["path"], self._acl(order["perms"]))
         return {}
+
+    def credential(self, order: dict) -> dict:
+        """Stores a token with these fields. Without `token`, it is a new one."""
+        token = order.pop("token", None) or credential_records.new_token()
+        with wire.open_session(self.ensemble[self.ensemble.await_all_in()]) as operator:
+            operator.call(wire.Op.AUTH, wire.auth("token", admin.OPERATOR.encode()), xid=wire.XID_AUTH)
+            credential_records.store(operator, token, kind="token", **order)
+        return {"token": token}
 
     def get(self, order):
         """As the leader has it."""

@@ -21,6 +21,26 @@ test('the page asks who you are, says when the token is wrong, and forgets on si
     expect(prompts).toEqual([]);
 });
 
+for (const [end, message] of [
+    ['revoked', 'the token has been revoked'],
+    ['expires', 'the token has expired'],
+]) {
+    test(`a person signs in with a named token, and is told when ${message}`, async ({ page, stage }) => {
+        const fields = { name: 'alice', role: 'reader' };
+        const { token } = await order('credential', fields);
+        await page.goto(`${stage.pages[stage.followers[0]]}/#/tree/app/flags`);
+        await page.getByLabel('Token', { exact: true }).last().fill(token);
+        await page.getByRole('button', { name: 'Sign in' }).click();
+        await expect(data(page)).toContainText('rollout=25');
+        await expect(page.locator('.user')).toHaveText('token:alice');
+        await expect(page.locator('.role')).toHaveText('read-only');
+        await expect(page.getByRole('button', { name: 'Edit', exact: true })).toHaveCount(0);
+        await order('credential', { token, ...fields, [end]: Date.now() });
+        await expect(page.getByRole('form', { name: 'Sign in' }).getByRole('alert')).toHaveText(message);
+        expect(await page.evaluate(() => Object.keys(sessionStorage))).toEqual([]);
+    });
+}
+
 test('where everybody may read, who wants to write signs in', async ({ page, stage }) => {
     // These servers have a reader's token: here, what comes without credentials has that.
     await page.route('**/api/v1/**', (route) => {
