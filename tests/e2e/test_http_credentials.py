@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import itertools
+import secrets
 import socket
 import ssl
 import subprocess
@@ -164,6 +165,19 @@ def test_a_named_operator_manages_tenants_and_limits(leader):
     assert leader.http("PUT", "/api/v1/limits/named", body=rule, token=token).status == 200
 
 
+def test_a_request_counts_as_a_use_and_may_revoke_its_own_token(leader, follower):
+    def last_use():
+        listed = leader.get("/api/v1/credentials")[1]["credentials"]
+        return next(one["last_used_ms"] for one in listed if one["name"] == token.name)
+
+    token = Token(leader, role="operator")
+    assert last_use() is None
+    assert follower.get("/api/v1/whoami", token.text)[0] == 200
+    eventually(last_use)
+    assert follower.http("DELETE", f"/api/v1/credentials/{token.name}", token=token.text).status == 200
+    assert refusal(leader.http("GET", "/api/v1/whoami", token=token.text)) == (401, "TokenRevoked")
+
+
 def test_a_new_token_works_at_a_member_that_lags(ensemble, leader):
     number = ensemble.followers()[0]
     ensemble.pause(number)
@@ -202,16 +216,18 @@ def test_what_a_token_has_open_ends_with_it(leader, follower, end, code):
         check(code, changed=end == "revoked")
 
 
-def test_a_download_breaks_off(leader):
-    token = Token(leader, role="reader")
+def test_downloads_break_off(leader):
+    token = Token(leader, role="operator")
     put(leader, "/large", "")
     for number in range(24):        # more than the sockets hold
-        put(leader, f"/large/{number}", 1_000_000 * "x")
-    with sent(leader.admin_port, "tree/large?recursive=true&data=true", token.headers) as connection:
-        export = connection.getresponse()
+        put(leader, f"/large/{number}", secrets.token_urlsafe(750_000))
+    with (sent(leader.admin_port, "tree/large?recursive=true&data=true", token.headers) as export,
+          sent(leader.admin_port, "backup", token.headers) as backup):
+        downloads = export.getresponse(), backup.getresponse()
         token.revoke()
-        with pytest.raises(http.client.IncompleteRead):
-            export.read()
+        for download in downloads:
+            with pytest.raises(http.client.IncompleteRead):
+                download.read()
     assert leader.http("DELETE", "/api/v1/tree/large?recursive=true").status == 200
 
 
@@ -229,6 +245,9 @@ def test_a_revoked_session_keeps_its_lock_only_until_it_times_out(request, leade
         for method, path in (("POST", "sessions/renew"), ("POST", "tree/by-revoked"), ("GET", "tree/")):
             answer = owner.ask(one, method, path)
             assert refusal(answer) == (410, "SessionExpired") and "revoked" in answer.text
+        with wire.RawConnection(one.host, one.port) as connection, pytest.raises(wire.ConnectionClosed):
+            secret = bytes.fromhex(owner.secret)
+            connection.connect(session_id=int.from_bytes(secret[:8], "big", signed=True), password=secret[12:])
     assert children(leader, f"/held-at-{at}")
     eventually(lambda: not children(leader, f"/held-at-{at}"))
 
