@@ -131,8 +131,7 @@ void MemberQueries::handle(wire::MemberMessage message) {
 
 asio::awaitable<std::string> MemberQueries::answer_locally(std::string_view request) {
     const auto topic = topics_.find(wire::decoded<Topic>(request).value_or(Topic{}));
-    if (topic == topics_.end())
-        throw std::runtime_error(config_.admin.enabled ? "its version does not support this request" : kAdminDisabled);
+    if (topic == topics_.end()) throw std::runtime_error(config_.admin.enabled ? kUnknownTopic : kAdminDisabled);
     return topic->second(request.substr(sizeof(Topic)));
 }
 

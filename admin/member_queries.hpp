@@ -48,7 +48,10 @@ enum class Topic : std::int32_t {
     kWantedMembers = 11,
     kTenants = 20,
     kShownClients = 21,
+    kCredentials = 22,
 };
+/// The reason of a member that is too old for a topic.
+inline constexpr const char* kUnknownTopic = "its version does not support this request";
 
 /// Members without an answer, and why.
 using MissingMembers = std::map<ServerId, std::string>;

@@ -68,6 +68,7 @@ void add_lock_routes(Router& router, Services& services);          // api/locks.
 void add_ensemble_routes(Router& router, Services& services);      // api/ensemble.cpp
 void add_limit_routes(Router& router, Services& services);         // api/limits.cpp
 void add_tenant_routes(Router& router, Services& services);        // api/tenants.cpp
+void add_credential_routes(Router& router, Services& services);    // api/credentials.cpp
 void add_server_info_routes(Router& router, Services& services);   // api/server_info.cpp
 void add_top_routes(Router& router, Services& services);           // api/top.cpp
 void add_load_routes(Router& router, Services& services);          // api/load.cpp

@@ -83,8 +83,9 @@ CommandEntry top_command();
 // Belong to the family of quotas.
 CommandEntry limits_command();
 CommandEntry tenant_command();
-// Belongs to the family of ACLs.
+// Belong to the family of ACLs.
 CommandEntry can_command();
+CommandEntry credential_command();
 // Belong to the family of the ensemble.
 CommandEntry step_down_command();
 CommandEntry members_command();

@@ -70,7 +70,7 @@ ROWS = {
 # These take no path of a node, no data, no ACL and no file, or only as the filter of a list.
 TAKE_NONE = """
     openSession renewOwnSession closeOwnSession listSessions readSession closeSession listConnections listWatches
-    listTenants readTenant explainAccess
+    listTenants readTenant explainAccess listCredentials issueCredential revokeByName revoke
     listLocks listLimits followEvents searchAudit findApi findApiBelow findVersion findVersionBelow readEnsemble
     stepDown renewSessionKey readStorage takeBackup archiveNow takeSnapshot shedConnections readConfig readTop readLoad
     readHistory listSlowRequests readLogLevel setLogLevel readStages readCaller readDescription isLive isReady

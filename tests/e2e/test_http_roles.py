@@ -19,7 +19,8 @@ OWN = [{"scheme": "auth", "id": "", "perms": "cdrwa"}]
 # Routes as "METHOD pattern", without /api/v1/.
 PUBLIC = r"GET (/|/ui/\*|/livez|/readyz|/commands/ruok)"
 DESCRIPTION = r"GET (/api/?|/api/v1|openapi.json|)"
-OF_OPERATORS = r"(backup|past|changelog|/commands/(snap|snapshot|crst|orst|srst|stmk|\w*_reset|set_trace_mask)\b)"
+OF_OPERATORS = (r"(backup|past|changelog|credentials"
+                r"|/commands/(snap|snapshot|crst|orst|srst|stmk|\w*_reset|set_trace_mask)\b)")
 WITH_PATHS = r"/commands/(dump|watches|wchc|watches_by_path|wchp)\b"
 ROUTES = {
     "nobody": PUBLIC,

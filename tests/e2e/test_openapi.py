@@ -190,6 +190,12 @@ CASES = {
     "readTenant": [("/api/v1/tenants/team", 200), ("/api/v1/tenants/none", 404)],
     "explainAccess": [("/api/v1/can?operation=write&path=/team&as=token:reader", 200), ("/api/v1/can", 400)],
     "removeTenant": [("/api/v1/tenants/team", 200), ("/api/v1/tenants/team", 404)],
+    "issueCredential": [("/api/v1/credentials", {"name": "ann", "role": "reader", "expires": "30d"}, 200),
+                        ("/api/v1/credentials", {"name": "ann", "role": "operator"}, 409),
+                        ("/api/v1/credentials", {"name": "ben", "tenant": "none"}, 404)],
+    "listCredentials": [("/api/v1/credentials", 200), ("/api/v1/credentials?cursor=x", 400)],
+    "revokeByName": [("/api/v1/credentials/ann", 200), ("/api/v1/credentials/none", 404)],
+    "revoke": [("/api/v1/revocations", {"name": "CN=lost", "unseen": True}, 200), ("/api/v1/revocations", {}, 400)],
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
@@ -231,7 +237,7 @@ def test_every_operation_has_its_cases(document):
 FILLED = {"listSessions": ["sessions"], "listConnections": ["connections"], "listWatches": ["paths", "sessions"],
           "listLocks": ["locks"], "readEnsemble": ["servers"], "readConfig": ["settings"], "searchAudit": ["records"],
           "readStages": ["stages"], "isReady": ["checks"], "listLimits": ["rules", "hits"],
-          "listTenants": ["tenants"], "readTenant": ["members"]}
+          "listTenants": ["tenants"], "readTenant": ["members"], "listCredentials": ["credentials"]}
 
 
 def body_of(answer):

@@ -34,7 +34,8 @@ CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls
     <exit; register /services/web --port 80 -- echo ran; register /services/web
     apply files /applied --dry-run --diff; apply files /applied; history /past {http}
     tenant add team --manage sasl:ann {http}; tenant change team --quota-nodes 9 {http}; tenant list {http}
-    tenant show team {http}; can read /team; tenant remove team {http}; step-down {http}"""
+    tenant show team {http}; can read /team; tenant remove team {http}
+    credential issue ann {http}; credential revoke ann {http}; step-down {http}"""
 UNRECORDED = {"help"}       # for people
 OCCASIONAL = {"warnings", "round_trips_ms"}     # members of JSON objects that depend on the moment
 HEAD_ONLY = ("top",)        # the further lines depend on the load

@@ -39,7 +39,8 @@ COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals"
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "members", "reconfig", "lock", "elect", "top", "bench",
             "help", "version", "backup", "archive", "at", "undo", "limits", "find", "cp", "mv", "edit", "sessions",
-            "session", "locks", "step-down", "du", "register", "apply", "history", "tenant", "can"}
+            "session", "locks", "step-down", "du", "register", "apply", "history", "tenant", "can",
+            "credential"}
 SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "redo", "quit", "exit"}
 
 

@@ -139,6 +139,7 @@ CommandFamily acl_commands() {
                 entry<AddAuth>("addauth", "Authenticates this connection, and later ones, with an additional identity"),
                 entry<WhoAmI>("whoami", "Lists the authenticated identities of this connection"),
                 can_command(),
+                credential_command(),
             }};
 }
 
