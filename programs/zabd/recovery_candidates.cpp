@@ -201,7 +201,7 @@ Result<std::string> RecoveryCandidates::recover(Purpose purpose) {
         if (!target->quarantine().empty()) report += "the former data are in " + target->quarantine().string() + "\n";
     }
     if (const auto warning = history.warning(); !warning.empty()) report += "note: " + warning + "\n";
-    report += backup::NewHistory::kLockAdvice;
+    report += backup::NewHistory::revocation_advice("after this state") + backup::NewHistory::kLockAdvice;
     if (alone) return report + "Start the server with " + targets_.front().root().string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"

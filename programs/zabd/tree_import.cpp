@@ -192,6 +192,7 @@ Result<std::string> import_tree(const TreeImportOptions& options) {
 
     report += history.text() + "\n";
     if (const auto warning = history.warning(); !warning.empty()) report += "note: " + warning + "\n";
+    report += "an export has no credentials: issue tokens anew, and repeat all revocations\n";
     return report + backup::NewHistory::kLockAdvice + advice_for_members(options, history);
 }
 

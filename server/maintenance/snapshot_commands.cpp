@@ -5,6 +5,7 @@
 #include "server/system/allocator.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/backup/later_revocations.hpp"
 #include "storage/backup/new_history.hpp"
 #include "storage/backup/zookeeper_snapshot.hpp"
 #include "wire/ensemble_key.hpp"
@@ -66,6 +67,7 @@ Result<void> replace_data(const config::Config& config, const backup::NewHistory
     const bool joined_meanwhile = directory->ensemble() == ensemble;
     ZABD_TRY(joined_meanwhile ? Result<void>() : history.write(*directory));
     log_warning("restored a snapshot, and {}", history.text());
+    log_warning("{}", trimmed(backup::NewHistory::revocation_advice("that this member had missed"), "\n"));
     if (const auto warning = history.warning(); !warning.empty()) log_warning("{}", warning);
     if (const auto& aside = directory->quarantine(); !aside.empty())
         log_info("the former data are in {}", aside.string());
@@ -135,11 +137,19 @@ RestoredSnapshot restore_snapshot(const config::Config& config, DataAccess& acce
     if (!state) return {std::unexpected(state.error())};
     const auto own = access.hard_state();
     if (!own) return {std::unexpected(own.error())};
+    const auto credentials = access.ask([](QueryContext& context, StorageShell&) {
+        const auto known = context.core().inspect().credentials();
+        return known ? known->table : znode::CredentialTable();
+    });
+    if (!credentials) return {std::unexpected(credentials.error())};
 
     Zxid zxid;
     const auto restore = [&](const WhenClosed& when_closed) {
         upload.discard();
         zxid = (*state)->zxid();
+        backup::LaterRevocations revocations(**state);
+        revocations.add(*credentials);
+        revocations.apply_to(**state);
         auto restored = restore_state(config, *own, **state, when_closed);
         state->reset();  // the server is about to load it again
         release_free_memory();

@@ -71,9 +71,11 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
     const auto first = Zxid::of(std::min(wanted, raised), 1);
     const auto ensemble = ensemble_of(state, first.epoch());
     if (options.id && static_cast<std::uint16_t>(*options.id) != check_bits_of(ensemble)) {
-        return failure(ErrorKind::kBadConfig, "the id " + history_text(*options.id) +
-                                                  " belongs to another state: give the same source as on the first "
-                                                  "member, and all options that were printed there");
+        return failure(
+            ErrorKind::kBadConfig,
+            "the id " + history_text(*options.id) +
+                " belongs to another state: give the same source as on the first "
+                "member, and all options that were printed there. If a credential has been revoked since, begin again");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.

@@ -51,6 +51,11 @@ public:
     static constexpr const char* kLockAdvice =
         "clients may rely on their locks for maxSessionTimeout after the old servers stop: the new ones grant none for "
         "that long from their start\n";
+    /// Another one, about the revocations that came `when`.
+    [[nodiscard]] static std::string revocation_advice(const std::string& when) {
+        return "revocations of credentials " + when +
+               " are unknown here: if there were any, repeat zabctl credential revoke\n";
+    }
 
     /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
     /// that of another state.

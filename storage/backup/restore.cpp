@@ -2,11 +2,11 @@
 
 #include "base/text.hpp"
 #include "storage/backup/catalog.hpp"
+#include "storage/backup/later_revocations.hpp"
 #include "storage/backup/new_history.hpp"
 #include "storage/backup/replay.hpp"
 #include "storage/backup/time_search.hpp"
 #include "storage/backup/verify.hpp"
-#include "znode/path.hpp"
 #include "znode/tenants.hpp"
 
 #include <fmt/format.h>
@@ -74,30 +74,16 @@ std::string notes_of(const Replay& replay, const HistoryChain& chain, const Rest
     return notes;
 }
 
-/// Keeps only the records in memory.
-Result<void> read_last_tenants(const HistoryChain& chain, std::unique_ptr<core::ImportedState>& state) {
-    const auto& last = chain.names().back();
-    Replay replay({.node = [](const wire::SnapshotNode& node) -> Result<bool> {
-        return node.path.empty() || znode::is_at_or_below(znode::kTenantsPath, node.path) ||
-               znode::is_at_or_below(node.path, znode::kTenantsPath);
-    }});
-    const auto header = ZABD_TRY(chain.catalog().header(last));
-    if (header.has_tenants) ZABD_TRY(replay.read_to(chain, last.zxid));
-    state = replay.release();
-    return {};
-}
-
-/// A restore also takes back the tenants and revocations that came later.
-std::string notes_on_tenants(const Replay& replay, const HistoryChain& chain) {
+/// A restore also takes back the tenants and grants that came later. Without `last`, the archive ends here.
+std::string notes_on_tenants(const Replay& replay, const std::optional<LastRecords>& last) {
     const auto& restored = replay.state().state().tenants;
     const auto listed = "note: the restored tenants: " + tenants_text(restored) + "\n";
-    if (replay.zxid_seen() >= chain.names().back().zxid) return restored.empty() ? "" : listed;
-    std::unique_ptr<core::ImportedState> last;
-    if (!read_last_tenants(chain, last))
+    if (!last) return restored.empty() ? "" : listed;
+    if (!last->is_complete)
         return listed +
                "note: the end of the archive is unreadable. If tenants were added or changed later, repeat that before "
                "clients connect\n";
-    const auto& latest = last->state().tenants;
+    const auto& latest = last->state->state().tenants;
     if (restored.empty() && latest.empty()) return {};
     auto notes = listed;
     latest.for_each([&](const znode::Tenant& tenant) {
@@ -127,6 +113,7 @@ std::string notes_on_tenants(const Replay& replay, const HistoryChain& chain) {
 struct ArchivedState {
     Replay replay;
     HistoryFiles history;
+    LaterRevocations revocations;
     std::string notes;
     Epoch epoch_highest = 0;  // of any file
     bool id_has_served = false;
@@ -140,9 +127,16 @@ Result<ArchivedState> read_archived_state(const HistoryChain& chain, const Resto
                                                         chain.catalog().place(), *why, hex(target)));
     Replay replay({});
     ZABD_TRY(replay.read_to(chain, target));
-    auto notes = notes_of(replay, chain, options) + notes_on_tenants(replay, chain);
+    const auto& end = chain.names().back();
+    const auto last = replay.zxid_seen() < end.zxid ? std::optional(read_last_records(chain)) : std::nullopt;
+    LaterRevocations revocations(replay.state());
+    if (last) revocations.add(*last, true);
+    revocations.add_others(chain.catalog(), *chain.histories().front(), replay.time_ms(), options.id);
+    auto notes = notes_of(replay, chain, options) + notes_on_tenants(replay, last) + revocations.notes() +
+                 NewHistory::revocation_advice("after " + time_text(end.time_ms));
     return ArchivedState{.replay = std::move(replay),
                          .history = *chain.history_of(target),
+                         .revocations = std::move(revocations),
                          .notes = std::move(notes),
                          .epoch_highest = chain.catalog().files().rbegin()->first.zxid.epoch(),
                          .id_has_served = options.id && !chain.catalog().branches_of(*options.id).empty()};
@@ -197,6 +191,7 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
     history_options.id = options.id;
     history_options.purpose = options.purpose;
     const auto state = replay.release();
+    archived->revocations.apply_to(*state);
     const auto history = ZABD_TRY(NewHistory::begin(*state, history_options));
     const auto set_aside = ZABD_TRY(options.replaced ? begin_replacement(options, directories) : "");
     ZABD_TRY(write_all(history, directories));
