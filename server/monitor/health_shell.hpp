@@ -13,6 +13,7 @@
 #include "config/config.hpp"
 #include "config/config_file.hpp"
 #include "server/feed/server_stats.hpp"
+#include "server/monitor/credential_expiry.hpp"
 #include "wire/health_record.hpp"
 
 #include <chrono>
@@ -42,6 +43,7 @@ public:
     }
     /// Begins a check of the files if the last one is older than `age_max`.
     void complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max);
+    void warn_of_credentials(wire::HealthRecord& record, const core::Inspector& member);
     /// Call it before the data directory is closed, because a check probes its lock. Waits only briefly for a check
     /// that hangs.
     void stop();
@@ -70,6 +72,7 @@ private:
     Check data_space_;
     Check log_space_;
     Check restart_;
+    CredentialExpiry credential_expiry_;
 };
 
 }  // namespace zabd::server

@@ -57,6 +57,7 @@ FAULTS = {
     "ZabdArchiveLags": {'zabd_warnings{kind="archive"}': "1+0"},
     "ZabdChildListLong": {'zabd_warnings{kind="child_list"}': "1+0"},
     "ZabdCertificateExpires": {'zabd_warnings{kind="certificate"}': "1+0"},
+    "ZabdCredentialExpires": {'zabd_warnings{kind="credential"}': "1+0"},
     "ZabdPortNotListening": {'zabd_warnings{kind="port"}': "1+0"},
     "ZabdMembersDiffer": {'zabd_warnings{kind="members"}': "1+0"},
     "ZabdRecoveryUnfinished": {'zabd_warnings{kind="history"}': "1+0"},
