@@ -107,8 +107,9 @@ std::string port_name(const config::Listener& listener) {
 
 void log_failure(std::string_view why) { server::log_error("admin: a request failed: {}", printable(why)); }
 
-Ports::Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare)
-    : io_(io), config_(config), timer_(io) {
+Ports::Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare,
+             tls::IsRevoked is_revoked)
+    : io_(io), config_(config), is_revoked_(std::move(is_revoked)), timer_(io) {
     const auto loan = std::make_shared<ApiLoan>(
         ApiLoan{std::move(spare), FreeMemory(config::memory_budget(config, server::memory_limit()).limit)});
     const auto descriptors = config::descriptor_budget(config, server::descriptor_limit());
@@ -144,7 +145,11 @@ Result<void> Ports::open_one(const config::Listener& listener, const Handlers& h
     const bool for_teams = listener.kind == Kind::kTeams;
     const auto& handler = is_endpoint ? handlers.endpoint : for_teams ? handlers.teams : handlers.metrics;
     auto options = is_endpoint ? endpoint_options_ : for_teams ? team_options_ : metrics_options(config_);
-    if (listener.tls) options.tls = config::endpoint_options(*listener.tls, config_.tls_ticket_seconds);
+    if (listener.tls) {
+        options.tls = config::endpoint_options(*listener.tls, config_.tls_ticket_seconds);
+        options.tls->own_is_revoked = is_revoked_;
+        if (!is_endpoint && !for_teams) options.tls->peer_is_revoked = is_revoked_;  // those check each request
+    }
     options.on_failure = log_failure;
     Port port{port_name(listener), std::make_unique<http::Server>(io_, std::move(options), handler)};
     const auto same = std::ranges::find(inherited, port.name, &net::HandedPort::name);

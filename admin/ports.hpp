@@ -27,7 +27,8 @@ public:
     };
 
     /// The references must outlive the object.
-    Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare);
+    Ports(boost::asio::io_context& io, const config::Config& config, std::shared_ptr<net::SpareDescriptors> spare,
+          tls::IsRevoked is_revoked);
 
     /// Binds the configured ports, except those that are `inherited`, which are paused. See Admin::open() for errors.
     Result<void> open(const Handlers& handlers, std::vector<net::HandedPort> inherited);
@@ -56,6 +57,7 @@ private:
 
     boost::asio::io_context& io_;
     const config::Config& config_;
+    const tls::IsRevoked is_revoked_;
     http::Options endpoint_options_;
     http::Options team_options_;
     std::map<Kind, Port> ports_;

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <utility>
 
 namespace zabd::net {
 namespace {
@@ -23,10 +24,20 @@ std::size_t transferred(ssize_t result, ByteStream::ErrorCode& error) {
 
 }  // namespace
 
-ByteStream::ByteStream(int descriptor, std::shared_ptr<tls::Stream> tls)
-    : tls_(std::move(tls)), descriptor_(descriptor) {
+ByteStream::ByteStream(int descriptor, std::shared_ptr<tls::Stream> tls) : descriptor_(descriptor) {
     const int on = 1;
     ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    encrypt(std::move(tls));
+}
+
+void ByteStream::encrypt(std::shared_ptr<tls::Stream> stream) {
+    tls_ = std::move(stream);
+    if (tls_) tls_->attach(descriptor_);
+}
+
+void ByteStream::detach() {
+    if (tls_) tls_->detach(descriptor_);
+    descriptor_ = -1;
 }
 
 std::size_t ByteStream::read_some(std::span<char> buffer, ErrorCode& error) {

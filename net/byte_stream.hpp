@@ -1,7 +1,7 @@
 // Reads and writes a connected, non-blocking TCP socket, with or without TLS. No call blocks.
 //
 // The stream does not own the socket. The owner waits for readiness, with Asio (stream_socket.hpp) or with epoll
-// (client_connection.hpp), and calls detach() before it closes or transfers the descriptor.
+// (client_connection.hpp), and calls detach() or destroys the stream before it closes or transfers the descriptor.
 //
 // Errors    would_block, eof, or a connection error. A successful call clears `error`.
 #pragma once
@@ -14,7 +14,6 @@
 #include <memory>
 #include <span>
 #include <string_view>
-#include <utility>
 
 namespace zabd::net {
 
@@ -24,9 +23,12 @@ public:
 
     /// Turns Nagle's algorithm off. `tls`: a stream on the same socket, after its handshake; null: plain TCP.
     explicit ByteStream(int descriptor, std::shared_ptr<tls::Stream> tls = {});
+    ByteStream(const ByteStream&) = delete;
+    ByteStream& operator=(const ByteStream&) = delete;
+    ~ByteStream() { detach(); }
 
     /// From now on everything is encrypted.
-    void encrypt(std::shared_ptr<tls::Stream> stream) { tls_ = std::move(stream); }
+    void encrypt(std::shared_ptr<tls::Stream> stream);
     [[nodiscard]] const tls::Stream* tls() const { return tls_.get(); }
     /// Whether TLS may have buffered input. If so, call read_some() again without waiting for the socket.
     [[nodiscard]] bool more() const { return tls_ && tls_->more(); }
@@ -42,7 +44,7 @@ public:
     /// broken.
     [[nodiscard]] bool finish_sending();
     /// Forgets the descriptor, whose number may be reused. Later plaintext calls fail; with TLS, no call is allowed.
-    void detach() { descriptor_ = -1; }
+    void detach();
 
 private:
     std::shared_ptr<tls::Stream> tls_;

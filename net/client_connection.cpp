@@ -186,7 +186,8 @@ void Connection::on_handshake(tls::Handshake handshake) {
             server_.events.on_refused({.reason = Refusal::Reason::kHandshake, .address = address_, .detail = refusal});
         return close_now();
     }
-    for (const auto& spelling : handshake.stream->peer_subject()) server_.events.on_certificate(id_, spelling);
+    if (const auto* certificate = handshake.stream->peer_certificate())
+        server_.events.on_certificate(id_, *certificate, handshake.stream->peer_subject());
     server_.schedule_turn();
     stream_.encrypt(std::move(handshake.stream));
     readable_ = true;  // the handshake may have read beyond its own end

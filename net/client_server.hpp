@@ -46,7 +46,8 @@ class io_context;
 
 namespace zabd::tls {
 class Endpoint;
-}
+struct CertificateFacts;
+}  // namespace zabd::tls
 
 namespace zabd::net {
 
@@ -80,9 +81,9 @@ class ConnectionEvents {
 public:
     /// `address` is text; an IPv4-mapped IPv6 address is given as IPv4.
     virtual void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) = 0;
-    /// The client has presented a trusted certificate with this subject, such as "CN=app,O=Example". Called before its
-    /// first frame.
-    virtual void on_certificate(ConnectionId /*connection*/, std::string_view /*subject*/) {}
+    /// The client has presented a trusted certificate, whose subject has these `spellings`. Called before its first frame.
+    virtual void on_certificate(ConnectionId /*connection*/, const tls::CertificateFacts& /*certificate*/,
+                                std::span<const std::string> /*spellings*/) {}
     /// A prefetch hint, given every few frames: the unvalidated bytes of the next calls of on_frame, and the other
     /// connections that sent them.
     virtual void on_frames_ahead(std::string_view /*bytes*/, std::span<const ConnectionId> /*senders*/) {}

@@ -42,11 +42,12 @@ enum class WarningKind : std::uint8_t {
     kMembers,
     kHistory,
     kHang,
+    kCredential,
     kOther,
 };
-inline constexpr std::array<std::string_view, 14> kWarningNames{
-    "disk_full", "disk_space", "memory", "sequence",     "child_list", "certificate", "archive",
-    "damage",    "restart",    "port",   "keeper_flags", "members",    "history",     "hang"};
+inline constexpr std::array<std::string_view, 15> kWarningNames{
+    "disk_full", "disk_space", "memory",       "sequence", "child_list", "certificate", "archive",   "damage",
+    "restart",   "port",       "keeper_flags", "members",  "history",    "hang",        "credential"};
 static_assert(kWarningNames.size() == static_cast<std::size_t>(WarningKind::kOther));
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);
@@ -68,6 +69,12 @@ struct HealthRecord {
         Millis lag{0};
         friend bool operator==(const Learner&, const Learner&) = default;
     };
+    /// The fingerprints by which a credential could revoke it (znode/credential.hpp).
+    struct Certificate {
+        std::string key;
+        std::string subject;
+        friend auto operator<=>(const Certificate&, const Certificate&) = default;
+    };
 
     ServerId id{};
     HistoryId history = HistoryId::kNone;  // also none while ZooKeeper is a member, which knows no such id
@@ -88,6 +95,7 @@ struct HealthRecord {
     bool ignores_quotas = false;       // as the leader, it would allow writes over a hard quota
 
     std::map<ServerId, Millis> round_trips{};  // to other members
+    std::set<Certificate> certificates{};      // its own, of all key stores
     std::string advice{};  // how a healthy ensemble could be faster. Unlike a warning, it raises no alert
 
     /// Each returns nullptr if there is none.

@@ -10,11 +10,13 @@
 
 namespace zabd::tls {
 
-std::chrono::sys_seconds expiry_of(const X509* certificate) {
-    std::tm time{};
-    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time);
-    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&time)));
+std::chrono::sys_seconds time_of(const ASN1_TIME* time) {
+    std::tm parts{};
+    ::ASN1_TIME_to_tm(time, &parts);
+    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&parts)));
 }
+
+std::chrono::sys_seconds expiry_of(const X509* certificate) { return time_of(::X509_get0_notAfter(certificate)); }
 
 bool is_valid_now(const X509* certificate) {
     return ::X509_cmp_current_time(::X509_get0_notBefore(certificate)) < 0 &&
@@ -45,6 +47,12 @@ bool is_signed_by(X509* certificate, const X509* issuer) {
     const bool verified = ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
     ::ERR_pop_to_mark();
     return verified;
+}
+
+std::vector<Certificate> shared_certificates(const STACK_OF(X509) * chain) {
+    std::vector<Certificate> all;
+    for (int i = 0; i < sk_X509_num(chain); ++i) all.push_back(shared(sk_X509_value(chain, i)));
+    return all;
 }
 
 }  // namespace zabd::tls

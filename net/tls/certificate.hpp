@@ -6,9 +6,11 @@
 #include <chrono>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace zabd::tls {
 
+[[nodiscard]] std::chrono::sys_seconds time_of(const ASN1_TIME* time);
 [[nodiscard]] std::chrono::sys_seconds expiry_of(const X509* certificate);
 [[nodiscard]] bool is_valid_now(const X509* certificate);
 /// `host`: a name or an address.
@@ -18,5 +20,6 @@ namespace zabd::tls {
 [[nodiscard]] bool is_root(X509* certificate);
 /// Checks both name and signature, because two CAs may share a name after a rotation.
 [[nodiscard]] bool is_signed_by(X509* certificate, const X509* issuer);
+[[nodiscard]] std::vector<Certificate> shared_certificates(const STACK_OF(X509) * chain);
 
 }  // namespace zabd::tls

@@ -3,6 +3,7 @@
 #include "net/tls/certificate.hpp"
 #include "net/tls/resumption.hpp"
 #include "net/tls/revocation.hpp"
+#include "net/tls/stored_lists.hpp"
 #include "net/tls/stores.hpp"
 #include "net/tls/subject.hpp"
 
@@ -144,33 +145,15 @@ int verify_mode(ClientCertificate wanted) {
     return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
 }
 
-/// OpenSSL's checks, then revocation of all certificates below the trusted one.
-Result<void> check_chain(X509_STORE_CTX* check, Revocation* revocation) {
-    const auto refuse = [&](const X509* certificate, const std::string& why) {
-        if (certificate == nullptr) certificate = ::X509_STORE_CTX_get0_cert(check);
-        return refused("the certificate " + subject_of(certificate) + " is refused: " + why);
+std::vector<Certificate> authorities_in(const Trusted& trusted, std::span<const Identity> identities) {
+    std::vector<Certificate> all;
+    const auto add = [&](const std::vector<Certificate>& more) {
+        for (const auto& authority : more) all.push_back(shared(authority));
     };
-    if (::X509_verify_cert(check) != 1) {
-        return refuse(::X509_STORE_CTX_get_current_cert(check),
-                      ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check)));
-    }
-    const auto* chain = ::X509_STORE_CTX_get0_chain(check);
-    for (int i = 0; revocation != nullptr && i + 1 < sk_X509_num(chain); ++i) {
-        auto* certificate = sk_X509_value(chain, i);
-        const auto revoked = revocation->is_revoked(certificate, sk_X509_value(chain, i + 1));
-        ::ERR_clear_error();
-        if (revoked && !*revoked) continue;
-        ::X509_STORE_CTX_set_error(check, revoked ? X509_V_ERR_CERT_REVOKED : X509_V_ERR_CERT_REJECTED);
-        return refuse(certificate, revoked ? "it is revoked" : "it may be revoked: " + revoked.error().where);
-    }
-    return {};
-}
-
-int verify_chain(X509_STORE_CTX* check, void* revocation) {
-    if (::SSL_get_verify_callback(connection_of(check)) != nullptr) return ::X509_verify_cert(check);
-    const auto checked = check_chain(check, static_cast<Revocation*>(revocation));
-    if (!checked) *static_cast<std::string*>(SSL_get_app_data(connection_of(check))) = checked.error().where;
-    return checked ? 1 : 0;
+    add(trusted.certificates);
+    add(trusted.left_out);
+    for (const auto& identity : identities) add(identity.chain);
+    return all;
 }
 
 /// The relocatable archive has Debian's OpenSSL, whose directory other distributions lack.
@@ -193,15 +176,18 @@ std::string fingerprint_of_files(const Options& options) {
     return fingerprint_of(options.key_store) + fingerprint_of(options.trust_store);
 }
 
-Context::Context(Options options)
-    : options_(std::move(options)), context_(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free) {}
+Context::Context(Options options, IsRevoked is_revoked)
+    : options_(std::move(options)),
+      is_revoked_(std::move(is_revoked)),
+      context_(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free) {}
 Context::~Context() = default;
 
-Result<std::shared_ptr<const Context>> Context::open(const Options& options, Resumption resumption) {
+Result<std::shared_ptr<const Context>> Context::open(const Options& options, Resumption resumption,
+                                                     IsRevoked is_revoked) {
     // Otherwise exit() frees OpenSSL's state while threads and static objects use it. Only OpenSSL's first user
     // decides.
     ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-    std::shared_ptr<Context> made(new Context(options));
+    std::shared_ptr<Context> made(new Context(options, std::move(is_revoked)));
     auto* context = made->context_.get();
     ::SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                        SSL_OP_IGNORE_UNEXPECTED_EOF);  // length prefixes reveal truncation
@@ -213,9 +199,19 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options, Res
     ZABD_TRY(limit_ciphers(context, options.cipher_suites));
     ZABD_TRY(made->load_stores());
     ::SSL_CTX_set_verify(context, verify_mode(options.client_certificate), nullptr);
-    ::SSL_CTX_set_cert_verify_callback(context, verify_chain, made->revocation_.get());
+    ::SSL_CTX_set_cert_verify_callback(context, verify_chain, made.get());
     made->set_resumption(std::move(resumption));
     return made;
+}
+
+/// With the strict check, a CRL of an unknown issuer cannot go unnoticed, and may be of a CA that only peers send.
+Result<std::shared_ptr<const Context>> Context::open_for_server(const Options& options, Resumption resumption,
+                                                                IsRevoked is_revoked) {
+    auto context = ZABD_TRY(open(options, std::move(resumption), std::move(is_revoked)));
+    const auto issuer = context->lists().unknown_issuer();
+    if (!issuer || options.crl) return context;
+    return refused(options.trust_store.location.string() + ": none of its CAs has signed the CRL of " + *issuer +
+                   ". Add that CA, or remove the CRL");
 }
 
 /// Sessions are kept in tickets, which the client holds, and so cost a server no memory.
@@ -229,6 +225,40 @@ void Context::set_resumption(Resumption resumption) {
     if (resumption.as_client) ticket_cache_ = std::make_unique<TicketCache>(get());
 }
 
+/// OpenSSL's checks, then the revocations that are known here, then the strict check of all certificates below the
+/// trusted one.
+Result<void> Context::check_chain(X509_STORE_CTX* check) const {
+    const auto refuse = [&](const X509* certificate, int error, const std::string& why) {
+        if (certificate == nullptr) certificate = ::X509_STORE_CTX_get0_cert(check);
+        ::X509_STORE_CTX_set_error(check, error);
+        return refused("the certificate " + subject_of(certificate) + " is refused: " + why);
+    };
+    if (::X509_verify_cert(check) != 1) {
+        const int error = ::X509_STORE_CTX_get_error(check);
+        return refuse(::X509_STORE_CTX_get_current_cert(check), error, ::X509_verify_cert_error_string(error));
+    }
+    const auto chain = shared_certificates(::X509_STORE_CTX_get0_chain(check));
+    if (const auto* listed = lists_->find_revoked(chain))
+        return refuse(listed, X509_V_ERR_CERT_REVOKED, "it is revoked");
+    if (is_revoked_ && is_revoked_(facts_of(chain.front().get())))
+        return refuse(chain.front().get(), X509_V_ERR_CERT_REVOKED, "it is revoked in the ensemble's credentials");
+    for (std::size_t i = 0; revocation_ && i + 1 < chain.size(); ++i) {
+        const auto revoked = revocation_->is_revoked(chain[i].get(), chain[i + 1].get());
+        ::ERR_clear_error();
+        if (!revoked)
+            return refuse(chain[i].get(), X509_V_ERR_CERT_REJECTED, "it may be revoked: " + revoked.error().where);
+        if (*revoked) return refuse(chain[i].get(), X509_V_ERR_CERT_REVOKED, "it is revoked");
+    }
+    return {};
+}
+
+int Context::verify_chain(X509_STORE_CTX* check, void* context) {
+    if (::SSL_get_verify_callback(connection_of(check)) != nullptr) return ::X509_verify_cert(check);
+    const auto checked = static_cast<const Context*>(context)->check_chain(check);
+    if (!checked) *static_cast<std::string*>(SSL_get_app_data(connection_of(check))) = checked.error().where;
+    return checked ? 1 : 0;
+}
+
 /// With the parameters that OpenSSL uses in a handshake.
 bool Context::accepts(SSL* connection, X509* certificate, STACK_OF(X509) * chain) const {
     const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(::X509_STORE_CTX_new());
@@ -238,7 +268,7 @@ bool Context::accepts(SSL* connection, X509* certificate, STACK_OF(X509) * chain
     ::X509_VERIFY_PARAM_set_auth_level(parameters, ::SSL_get_security_level(connection));
     ::X509_STORE_CTX_set_default(check.get(), ::SSL_is_server(connection) == 1 ? "ssl_client" : "ssl_server");
     ::X509_VERIFY_PARAM_set1(parameters, ::SSL_get0_param(connection));
-    const auto checked = check_chain(check.get(), revocation_.get());
+    const auto checked = check_chain(check.get());
     ::ERR_clear_error();  // the handshake continues
     return checked.has_value();
 }
@@ -253,6 +283,14 @@ ChainExpiry Context::chain_expiry() const {
 
 std::chrono::sys_seconds Context::expires() const { return chain_expiry().time; }
 
+bool Context::lists_own(std::size_t index) const {
+    const auto& identity = identities_.at(index);
+    std::vector<Certificate> chain;
+    chain.push_back(shared(identity.certificate));
+    for (const auto& authority : identity.chain) chain.push_back(shared(authority));
+    return lists_->find_revoked(chain) != nullptr;
+}
+
 Result<void> Context::load_stores() {
     if (!options_.key_store.location.empty()) {
         identities_ = ZABD_TRY(load_identities(options_.key_store));
@@ -264,7 +302,11 @@ Result<void> Context::load_stores() {
     if (options_.trusts_system) trust_system(get());
     auto trusted =
         ZABD_TRY(options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store));
-    for (const auto& identity : identities_) chain_expiries_.push_back(expiry_of_chain(identity, trusted.certificates));
+    for (const auto& identity : identities_) {
+        chain_expiries_.push_back(expiry_of_chain(identity, trusted.certificates));
+        own_.push_back(facts_of(identity.certificate.get()));
+    }
+    lists_ = std::make_unique<StoredLists>(trusted.revocations, authorities_in(trusted, identities_));
     if (trusted.certificates.empty()) return {};
     trust(get(), trusted.certificates);
     for (const auto& authority : trusted.left_out) untrusted_.push_back(subject_of(authority.get()));

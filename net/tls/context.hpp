@@ -8,9 +8,11 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "net/tls/certificate_facts.hpp"
 #include "net/tls/options.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,10 +21,12 @@ struct ssl_ctx_st;
 struct ssl_st;
 struct stack_st_X509;
 struct x509_st;
+struct x509_store_ctx_st;
 
 namespace zabd::tls {
 
 class Revocation;
+class StoredLists;
 class TicketCache;
 class TicketKeys;
 struct ChainExpiry;
@@ -39,7 +43,12 @@ struct Resumption {
 
 class Context {
 public:
-    static Result<std::shared_ptr<const Context>> open(const Options& options, Resumption resumption = {});
+    /// Handshakes refuse a peer that `is_revoked`.
+    static Result<std::shared_ptr<const Context>> open(const Options& options, Resumption resumption = {},
+                                                       IsRevoked is_revoked = {});
+    /// Also refuses a CRL that no CA of the stores has signed. A client's stores may lack the server's intermediate CA.
+    static Result<std::shared_ptr<const Context>> open_for_server(const Options& options, Resumption resumption = {},
+                                                                  IsRevoked is_revoked = {});
     ~Context();
 
     /// A connection's app data must point to a string, which gets the reason if the peer's certificate is refused.
@@ -51,6 +60,11 @@ public:
     [[nodiscard]] std::chrono::sys_seconds expires() const;
     /// The subjects of CAs that are in the trust store, but not as trusted entries.
     [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
+    [[nodiscard]] const StoredLists& lists() const { return *lists_; }
+    /// The certificates of the key store.
+    [[nodiscard]] const std::vector<CertificateFacts>& own() const { return own_; }
+    /// Whether lists() revokes this one of own().
+    [[nodiscard]] bool lists_own(std::size_t index) const;
 
     /// Whether a full handshake of the connection would now accept this certificate, sent with `chain`, for some host.
     [[nodiscard]] bool accepts(ssl_st* connection, x509_st* certificate, stack_st_X509* chain) const;
@@ -59,17 +73,22 @@ public:
     [[nodiscard]] TicketCache* ticket_cache() const { return ticket_cache_.get(); }
 
 private:
-    explicit Context(Options options);
+    Context(Options options, IsRevoked is_revoked);
     Result<void> load_stores();
+    [[nodiscard]] Result<void> check_chain(x509_store_ctx_st* check) const;
+    static int verify_chain(x509_store_ctx_st* check, void* context);
     void set_resumption(Resumption resumption);
 
     const Options options_;
+    const IsRevoked is_revoked_;
     std::unique_ptr<ssl_ctx_st, void (*)(ssl_ctx_st*)> context_;
-    std::unique_ptr<Revocation> revocation_;  // null: not checked
+    std::unique_ptr<StoredLists> lists_;
+    std::unique_ptr<Revocation> revocation_;  // null: no strict check
     std::shared_ptr<TicketKeys> ticket_keys_;
     std::unique_ptr<TicketCache> ticket_cache_;
     std::vector<Identity> identities_;
     std::vector<ChainExpiry> chain_expiries_;  // one for each identity
+    std::vector<CertificateFacts> own_;        // likewise
     std::vector<std::string> untrusted_;
 };
 

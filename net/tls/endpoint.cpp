@@ -2,12 +2,15 @@
 
 #include "base/assert.hpp"
 #include "base/system/background_call.hpp"
+#include "base/text.hpp"
 #include "net/tls/context.hpp"
 #include "net/tls/first_byte.hpp"
 #include "net/tls/handshake_queue.hpp"
 #include "net/tls/identity.hpp"
+#include "net/tls/stored_lists.hpp"
 #include "net/tls/stream.hpp"
 #include "net/tls/ticket_keys.hpp"
+#include "net/tls/verified_peer.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -18,14 +21,17 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace zabd::tls {
 namespace {
@@ -34,7 +40,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::system_clock;
 
-constexpr std::chrono::days kExpiresSoon{14};
 constexpr std::chrono::days kWarnEvery{1};
 constexpr std::chrono::milliseconds kReloadPoll{10};
 
@@ -43,15 +48,31 @@ struct Reloaded {
     Result<std::shared_ptr<const Context>> context{};  // nullptr: the files have not changed
 };
 
-Reloaded reload_if_changed(const Options& options, const std::shared_ptr<TicketKeys>& keys, const Purpose& purpose,
-                           const Reloaded& current) {
-    Reloaded next{.fingerprint = fingerprint_of_files(options)};
-    if (next.fingerprint == current.fingerprint) return next;
-    next.context = Context::open(options, {.keys = keys});
-    if (!next.context) return next;
-    if (const auto flaw = new_flaw(self_test(**current.context, purpose), self_test(**next.context, purpose)))
-        next.context = failure(ErrorKind::kBadConfig, flaw->text);
+/// A certificate that is in use already is no obstacle: the CRL that revokes it must come into force.
+Result<void> check_new_certificates(const Context& next, const Context& current, const IsRevoked& is_revoked) {
+    for (std::size_t i = 0; i < next.own().size(); ++i) {
+        const auto& own = next.own()[i];
+        if (std::ranges::count(current.own(), own) != 0) continue;
+        if (next.lists_own(i) || (is_revoked && is_revoked(own))) {
+            return failure(ErrorKind::kBadConfig, next.options().key_store.location.string() + ": the certificate " +
+                                                      own.subject + " is revoked. Issue one with a new key");
+        }
+    }
+    return {};
+}
+
+Result<std::shared_ptr<const Context>> reload(const EndpointOptions& options, const std::shared_ptr<TicketKeys>& keys,
+                                              const Purpose& purpose, const Context& current) {
+    auto next = ZABD_TRY(Context::open_for_server(options.tls, {.keys = keys}, options.peer_is_revoked));
+    if (const auto flaw = new_flaw(self_test(current, purpose), self_test(*next, purpose)))
+        return failure(ErrorKind::kBadConfig, flaw->text);
+    ZABD_TRY(check_new_certificates(*next, current, options.own_is_revoked));
     return next;
+}
+
+std::string expiry_text(std::chrono::seconds left) {
+    if (left.count() <= 0) return " has expired";
+    return " expires in " + std::to_string(std::chrono::duration_cast<std::chrono::hours>(left).count()) + " hours";
 }
 
 /// A thread with an event loop.
@@ -167,7 +188,11 @@ public:
         for (unsigned i = 0; i < options_.threads; ++i) workers_.emplace_back(options_.niceness);
         next_ = workers_.begin();
         reload_timer_.emplace(workers_.front().io());
-        asio::post(workers_.front().io(), [this] { schedule_reload(); });
+        review_timer_.emplace(workers_.front().io());
+        asio::post(workers_.front().io(), [this] {
+            schedule_reload();
+            if (options_.peer_is_revoked && options_.reviews_peers) schedule_review();
+        });
     }
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
@@ -186,6 +211,7 @@ public:
         }
         auto counted = [this, done = std::move(done)](Handshake handshake) {
             if (handshake.stream) ++(handshake.stream->resumed() ? handshakes_resumed_ : handshakes_full_);
+            if (handshake.stream && handshake.stream->peer()) watch(handshake.stream->peer());
             done(std::move(handshake));
         };
         auto handshaking = std::make_shared<AsyncHandshake>(io, queue, duplicate, socket, std::move(counted));
@@ -194,9 +220,9 @@ public:
         });
     }
 
-    [[nodiscard]] std::chrono::sys_seconds expires() const {
+    [[nodiscard]] Status status() const {
         const std::lock_guard lock(mutex_);
-        return context_->expires();
+        return {context_->expires(), context_->own(), context_->lists().expiries(), refuses_files_};
     }
 
     [[nodiscard]] HandshakeCounts counts() const { return {handshakes_full_, handshakes_resumed_}; }
@@ -207,8 +233,49 @@ public:
     }
 
 private:
+    /// The handshake may have begun before the last reload, whose review has missed this peer.
+    void watch(const std::shared_ptr<VerifiedPeer>& peer) {
+        std::unique_lock lock(mutex_);
+        peers_.push_back(peer);
+        const auto context = context_;
+        lock.unlock();
+        if (context->lists().find_revoked(peer->chain()) != nullptr) peer->shut_out();
+    }
+
+    void forget_closed_peers() {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(peers_, [](const auto& peer) { return peer.expired(); });
+    }
+
+    void shut_out_if(const std::function<bool(const VerifiedPeer&)>& is_revoked) {
+        std::unique_lock lock(mutex_);
+        const auto peers = peers_;
+        lock.unlock();
+        std::map<std::string, std::size_t> connections;  // by subject
+        for (const auto& weak : peers) {
+            const auto peer = weak.lock();
+            if (!peer || peer->is_shut_out() || !is_revoked(*peer)) continue;
+            peer->shut_out();
+            ++connections[peer->facts().subject];
+        }
+        for (const auto& [subject, count] : connections)
+            options_.on_warning("closed the connections of the revoked certificate " + printable(subject) +
+                                ": connections=" + std::to_string(count));
+    }
+
+    void schedule_review() {
+        review_timer_->expires_after(kReviewInterval);
+        review_timer_->async_wait([this](const error_code& error) {
+            if (error) return;
+            shut_out_if([this](const auto& peer) { return options_.peer_is_revoked(peer.facts()); });
+            schedule_review();
+        });
+    }
+
     void schedule_reload() {
         warn_of_expiry();
+        warn_of_list_expiry();
+        forget_closed_peers();
         if (ticket_keys_) ticket_keys_->rotate();
         reload_timer_->expires_after(options_.reload_interval);
         reload_timer_->async_wait([this](const error_code& error) {
@@ -220,10 +287,12 @@ private:
 
     /// Handshakes go on meanwhile, even if the disk of the files hangs.
     void begin_reload() {
-        reload_.emplace(
-            [tls = options_.tls, keys = ticket_keys_, purpose = purpose_, current = Reloaded{fingerprint_, context_}] {
-                return reload_if_changed(tls, keys, purpose, current);
-            });
+        reload_.emplace([options = options_, keys = ticket_keys_, purpose = purpose_, current = context_,
+                         fingerprint = fingerprint_] {
+            Reloaded next{.fingerprint = fingerprint_of_files(options.tls)};
+            if (next.fingerprint != fingerprint) next.context = reload(options, keys, purpose, *current);
+            return next;
+        });
     }
 
     void await_reload() {
@@ -237,6 +306,7 @@ private:
 
     void use(const Reloaded& reloaded) {
         const auto& [fingerprint, context] = reloaded;
+        refuses_files_ = !context;
         if (fingerprint == fingerprint_) return;
         if (!context) {  // the files may be half written or not valid yet: retry, but warn only once
             if (std::exchange(fingerprint_refused_, fingerprint) != fingerprint)
@@ -244,27 +314,41 @@ private:
             return;
         }
         fingerprint_ = fingerprint;
-        warned_ = {};
-        const std::lock_guard lock(mutex_);
-        context_ = *context;
+        warned_ = warned_of_lists_ = {};
+        {
+            const std::lock_guard lock(mutex_);
+            context_ = *context;
+        }
+        shut_out_if([this](const auto& peer) { return context_->lists().find_revoked(peer.chain()) != nullptr; });
     }
 
     void warn_of_expiry() {
         const auto now = std::chrono::time_point_cast<std::chrono::seconds>(system_clock::now());
         const auto [end, authority] = context_->chain_expiry();
-        if (end - now > kExpiresSoon || now - warned_ < kWarnEvery) return;
+        if (end - now > kExpiryNotice || now - warned_ < kWarnEvery) return;
         warned_ = now;
-        const auto hours = std::chrono::duration_cast<std::chrono::hours>(end - now).count();
         options_.on_warning(options_.tls.key_store.location.string() + ": the certificate" +
-                            (authority.empty() ? "" : " of its CA " + authority) +
-                            (end > now ? " expires in " + std::to_string(hours) + " hours" : " has expired"));
+                            (authority.empty() ? "" : " of its CA " + authority) + expiry_text(end - now));
+    }
+
+    void warn_of_list_expiry() {
+        const auto now = std::chrono::time_point_cast<std::chrono::seconds>(system_clock::now());
+        if (now - warned_of_lists_ < kWarnEvery) return;
+        for (const auto& list : context_->lists().expiries()) {
+            if (now < list.announced_from) continue;
+            warned_of_lists_ = now;
+            options_.on_warning(options_.tls.trust_store.location.string() + ": the CRL of " + list.issuer +
+                                expiry_text(list.time - now));
+        }
     }
 
     const EndpointOptions options_;
     const std::shared_ptr<TicketKeys> ticket_keys_;
     std::atomic<std::uint64_t> handshakes_full_ = 0;
     std::atomic<std::uint64_t> handshakes_resumed_ = 0;
-    mutable std::mutex mutex_;  // guards context_ and next_
+    std::atomic<bool> refuses_files_ = false;
+    mutable std::mutex mutex_;                        // guards peers_, context_ and next_
+    std::vector<std::weak_ptr<VerifiedPeer>> peers_;  // of open connections, and of those closed since the last poll
     // For new connections; only the first worker writes it, and so may read it without the lock.
     std::shared_ptr<const Context> context_;
     // Only for the first worker:
@@ -273,14 +357,16 @@ private:
     std::string fingerprint_refused_;
     std::optional<BackgroundCall<Reloaded>> reload_;
     std::chrono::sys_seconds warned_{};
+    std::chrono::sys_seconds warned_of_lists_{};
 
     std::list<LoopThread> workers_;
     std::list<LoopThread>::iterator next_;
     std::optional<asio::steady_timer> reload_timer_;
+    std::optional<asio::steady_timer> review_timer_;
 };
 
 Result<void> check(const Options& options) {
-    const auto context = Context::open(options);
+    const auto context = Context::open_for_server(options);
     return context ? Result<void>{} : std::unexpected(context.error());
 }
 
@@ -296,7 +382,7 @@ Result<std::unique_ptr<Endpoint>> Endpoint::open(EndpointOptions options) {
     ZABD_ASSERT(options.threads > 0);
     auto fingerprint = fingerprint_of_files(options.tls);
     auto keys = options.ticket_lifetime.count() == 0 ? nullptr : std::make_shared<TicketKeys>(options.ticket_lifetime);
-    auto context = ZABD_TRY(Context::open(options.tls, {.keys = keys}));
+    auto context = ZABD_TRY(Context::open_for_server(options.tls, {.keys = keys}, options.peer_is_revoked));
     return std::unique_ptr<Endpoint>(new Endpoint(
         std::make_unique<Impl>(std::move(options), std::move(keys), std::move(context), std::move(fingerprint))));
 }
@@ -311,7 +397,7 @@ void Endpoint::connect(int socket, const std::string& host, std::chrono::millise
 
 void Endpoint::set_purpose(Purpose purpose) { impl_->set_purpose(std::move(purpose)); }
 
-std::chrono::sys_seconds Endpoint::expires() const { return impl_->expires(); }
+Status Endpoint::status() const { return impl_->status(); }
 
 HandshakeCounts Endpoint::counts() const { return impl_->counts(); }
 

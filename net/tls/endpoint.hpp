@@ -5,7 +5,9 @@
 //           than a thousand requests and must not block the core thread.
 //
 // - The files are polled every few seconds. If new files are unusable, or fail a check of self_test.hpp that the
-//   current ones pass, the endpoint warns and keeps the old certificates. Open connections are not affected.
+//   current ones pass, or have a new certificate that is revoked, the endpoint warns and keeps the old files.
+// - It ends the open connections of a revoked certificate: when a new CRL is loaded, and within kReviewInterval after
+//   `peer_is_revoked` begins to say so. Nothing else affects open connections.
 // - Each endpoint has its own ticket keys, so other endpoints reject its tickets. The keys survive a reload.
 // - The caller keeps ownership of its sockets. To abort a handshake, shut the socket down.
 #pragma once
@@ -14,6 +16,7 @@
 #include "net/tls/options.hpp"
 #include "net/tls/refused_certificate.hpp"
 #include "net/tls/self_test.hpp"
+#include "net/tls/status.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -26,6 +29,8 @@ namespace zabd::tls {
 
 class Stream;
 class TicketKeys;
+
+inline constexpr std::chrono::seconds kReviewInterval{1};
 
 struct Handshake {
     std::shared_ptr<Stream> stream{};  // null: it failed, or there was none
@@ -54,6 +59,9 @@ struct EndpointOptions {
     std::chrono::milliseconds reload_interval{5'000};
     /// Receives warnings about certificates, for the log. Called on a thread of the endpoint.
     std::function<void(const std::string& text)> on_warning = [](const std::string&) {};
+    IsRevoked peer_is_revoked{};  // empty: the owner of the connections checks that
+    bool reviews_peers = true;    // false: peer_is_revoked applies only to handshakes
+    IsRevoked own_is_revoked{};
 };
 
 /// Checks that open() could load all files.
@@ -77,8 +85,7 @@ public:
     /// Selects the self-test for reloaded files. The default is that of a client port.
     void set_purpose(Purpose purpose);
 
-    /// The earliest expiry of the current certificate and its CAs.
-    [[nodiscard]] std::chrono::sys_seconds expires() const;
+    [[nodiscard]] Status status() const;
     [[nodiscard]] HandshakeCounts counts() const;
     /// They live as long as the endpoint. Null: no session resumption.
     [[nodiscard]] TicketKeys* ticket_keys() const;

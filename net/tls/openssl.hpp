@@ -32,9 +32,14 @@ using Chain = Owned<STACK_OF(X509), free_chain>;
     ::EVP_PKEY_up_ref(key.get());
     return Key(key.get());
 }
-[[nodiscard]] inline Certificate shared(const Certificate& one) {
-    ::X509_up_ref(one.get());
-    return Certificate(one.get());
+[[nodiscard]] inline Certificate shared(X509* one) {
+    ::X509_up_ref(one);
+    return Certificate(one);
+}
+[[nodiscard]] inline Certificate shared(const Certificate& one) { return shared(one.get()); }
+[[nodiscard]] inline RevocationList shared(const RevocationList& list) {
+    ::X509_CRL_up_ref(list.get());
+    return RevocationList(list.get());
 }
 
 /// Decodes DER with a d2i_* function. Returns null if the bytes are malformed.

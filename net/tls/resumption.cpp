@@ -61,19 +61,6 @@ int store_intermediates(SSL* connection, void*) {
     return ::SSL_SESSION_set1_ticket_appdata(::SSL_get_session(connection), bytes.data(), bytes.size());
 }
 
-Chain stored_intermediates(SSL_SESSION* session) {
-    void* bytes = nullptr;
-    std::size_t size = 0;
-    ::SSL_SESSION_get0_ticket_appdata(session, &bytes, &size);
-    Chain chain(sk_X509_new_null());
-    for (const auto *at = static_cast<const unsigned char*>(bytes), *end = at + size; at != end;) {
-        auto* certificate = ::d2i_X509(nullptr, &at, end - at);
-        if (certificate == nullptr) break;
-        sk_X509_push(chain.get(), certificate);
-    }
-    return chain;
-}
-
 bool may_resume(SSL* connection, SSL_SESSION* session) {
     const auto& context = context_of(connection);
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
@@ -102,6 +89,19 @@ void bind_tickets_to_settings(SSL_CTX* context) {
 }
 
 }  // namespace
+
+Chain stored_intermediates(SSL_SESSION* session) {
+    void* bytes = nullptr;
+    std::size_t size = 0;
+    ::SSL_SESSION_get0_ticket_appdata(session, &bytes, &size);
+    Chain chain(sk_X509_new_null());
+    for (const auto *at = static_cast<const unsigned char*>(bytes), *end = at + size; at != end;) {
+        auto* certificate = ::d2i_X509(nullptr, &at, end - at);
+        if (certificate == nullptr) break;
+        sk_X509_push(chain.get(), certificate);
+    }
+    return chain;
+}
 
 void issue_tickets(SSL_CTX* context) {
     ::SSL_CTX_clear_options(context, SSL_OP_NO_TICKET);

@@ -21,6 +21,8 @@ namespace zabd::tls {
 
 /// Makes a server issue tickets with the keys of its Context. Call it after the ciphers and the verify mode are set.
 void issue_tickets(SSL_CTX* context);
+/// The CAs that the client sent in its full handshake, without the root. Empty at a client.
+[[nodiscard]] Chain stored_intermediates(SSL_SESSION* session);
 
 /// When the connection, which has just been sent a ticket, needs the next one; max(): never.
 [[nodiscard]] std::chrono::steady_clock::time_point next_ticket_time(const SSL* connection);

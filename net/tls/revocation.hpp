@@ -1,4 +1,4 @@
-// Certificate revocation checks with OCSP and CRLs.
+// The strict check of revocation, with OCSP and CRLs. It comes on top of stored_lists.hpp.
 //
 // With `ocsp`, the certificate's OCSP responder is asked first. With `crl`, the fallback is the issuer's CRL in the
 // trust store, and then the certificate's distribution points. Both use plain HTTP, because responses are signed. The

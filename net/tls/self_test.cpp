@@ -159,7 +159,7 @@ private:
 std::vector<Flaw> self_test(const Context& context, const Purpose& purpose) { return SelfTest(context, purpose).run(); }
 
 Result<std::vector<Flaw>> self_test(const Options& options, const Purpose& purpose) {
-    const auto context = ZABD_TRY(Context::open(options));
+    const auto context = ZABD_TRY(Context::open_for_server(options));
     return self_test(*context, purpose);
 }
 

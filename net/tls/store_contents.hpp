@@ -1,6 +1,6 @@
 // Parses key stores and trust stores in the formats that Java reads: PEM, PKCS12 and JKS. Internal to net/tls.
 //
-// A key that the password cannot decrypt is skipped, because a trust store is usable without it.
+// A key that the password cannot decrypt is skipped, because a trust store is usable without it. A CRL is never skipped.
 //
 // Errors    ErrorKind::kBadConfig, with a text that follows the file's name.
 #pragma once

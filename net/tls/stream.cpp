@@ -6,6 +6,7 @@
 #include "net/tls/openssl.hpp"
 #include "net/tls/resumption.hpp"
 #include "net/tls/subject.hpp"
+#include "net/tls/verified_peer.hpp"
 
 #include <boost/asio/error.hpp>
 #include <openssl/err.h>
@@ -75,6 +76,16 @@ void Stream::use_descriptor(int socket) {
     ::SSL_set_bio(connection_.get(), bio, bio);
 }
 
+void Stream::attach(int socket) {
+    if (peer_) peer_->attach(socket);
+}
+
+void Stream::detach(int socket) {
+    if (peer_) peer_->detach(socket);
+}
+
+const CertificateFacts* Stream::peer_certificate() const { return peer_ ? &peer_->facts() : nullptr; }
+
 Stream::Progress Stream::handshake() {
     ::ERR_clear_error();
     if (::SSL_do_handshake(connection_.get()) == 1) {
@@ -99,6 +110,7 @@ Stream::Progress Stream::check_peer() {
         return Progress::kFailed;
     }
     peer_subject_ = spellings_of_subject(certificate);
+    peer_ = std::make_shared<VerifiedPeer>(connection_.get());
     failure_ = host_mismatch(std::exchange(hosts_, {}));
     if (failure_.empty()) return Progress::kDone;
     refused_certificate_ = RefusedCertificate::kTheirs;
@@ -129,7 +141,15 @@ boost::system::error_code Stream::last_error() {
     return boost::asio::error::connection_reset;
 }
 
+/// A socket that is shut down still yields the bytes that it had received.
+bool Stream::is_shut_out(boost::system::error_code& error) const {
+    if (!peer_ || !peer_->is_shut_out()) return false;
+    error = boost::asio::error::connection_reset;
+    return true;
+}
+
 std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code& error) {
+    if (is_shut_out(error)) return 0;
     std::size_t total = 0;
     error.clear();
     clear_errors();
@@ -152,6 +172,7 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
 }
 
 std::size_t Stream::write_some(std::string_view bytes, boost::system::error_code& error) {
+    if (is_shut_out(error)) return 0;
     if (std::chrono::steady_clock::now() >= ticket_due_ && refresh_ticket(connection_.get()))
         ticket_due_ = next_ticket_time(connection_.get());
     std::size_t size = 0;

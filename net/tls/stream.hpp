@@ -3,6 +3,7 @@
 // Threads   Not thread-safe, but a stream may move between threads.
 #pragma once
 
+#include "net/tls/certificate_facts.hpp"
 #include "net/tls/refused_certificate.hpp"
 
 #include <boost/system/error_code.hpp>
@@ -20,6 +21,7 @@ struct ssl_st;
 namespace zabd::tls {
 
 class Context;
+class VerifiedPeer;
 
 class Stream {
 public:
@@ -36,6 +38,10 @@ public:
     [[nodiscard]] bool resumed() const;
     /// Switches to another descriptor of the same socket.
     void use_descriptor(int socket);
+    /// Between these two calls the owner keeps the descriptor open, and the endpoint may shut it down to end the
+    /// connection of a revoked certificate. Reads and writes of such a connection fail in any case.
+    void attach(int socket);
+    void detach(int socket);
     /// Why the handshake or the last call failed. Empty: the peer just closed the connection.
     [[nodiscard]] const std::string& failure() const { return failure_; }
     [[nodiscard]] RefusedCertificate refused_certificate() const { return refused_certificate_; }
@@ -54,6 +60,9 @@ public:
 
     /// The subject of the peer's certificate in all its spellings (subject.hpp). Empty if the peer presented none.
     [[nodiscard]] const std::vector<std::string>& peer_subject() const { return peer_subject_; }
+    /// Also after a resumed handshake. Both are null if the peer presented no certificate.
+    [[nodiscard]] const CertificateFacts* peer_certificate() const;
+    [[nodiscard]] const std::shared_ptr<VerifiedPeer>& peer() const { return peer_; }
     /// Hostname verification against `hosts`, after the handshake. Returns the error, or an empty string.
     [[nodiscard]] std::string host_mismatch(const std::vector<std::string>& hosts) const;
 
@@ -64,6 +73,7 @@ private:
     [[nodiscard]] bool checks_host() const;
     [[nodiscard]] Progress check_peer();
     [[nodiscard]] boost::system::error_code last_error();
+    [[nodiscard]] bool is_shut_out(boost::system::error_code& error) const;
 
     std::shared_ptr<const Context> context_;
     std::unique_ptr<ssl_st, Free> connection_;
@@ -71,6 +81,7 @@ private:
     std::string failure_;
     RefusedCertificate refused_certificate_ = RefusedCertificate::kNone;
     std::vector<std::string> peer_subject_;
+    std::shared_ptr<VerifiedPeer> peer_;
     std::chrono::steady_clock::time_point ticket_due_ = std::chrono::steady_clock::time_point::max();
     bool more_ = true;  // the handshake may have read beyond its own end
 };

@@ -69,7 +69,8 @@ public:
 
 private:
     void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
-    void on_certificate(ConnectionId connection, std::string_view subject) override;
+    void on_certificate(ConnectionId connection, const tls::CertificateFacts& certificate,
+                        std::span<const std::string> spellings) override;
     void on_frames_ahead(std::string_view bytes, std::span<const ConnectionId> senders) override {
         core_->prefetch(bytes, senders);
     }

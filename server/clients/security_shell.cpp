@@ -4,19 +4,12 @@
 #include "config/derived_options.hpp"
 #include "config/listeners.hpp"
 #include "net/sasl/principal.hpp"
+#include "server/feed/revoked_certificates.hpp"
 #include "server/system/process.hpp"
 
 #include <utility>
 
 namespace zabd::server {
-namespace {
-
-Result<void> open_endpoint(std::unique_ptr<tls::Endpoint>& endpoint, tls::EndpointOptions options) {
-    endpoint = ZABD_TRY(tls::Endpoint::open(std::move(options)));
-    return {};
-}
-
-}  // namespace
 
 Result<void> check_sasl(const config::SaslConfig& sasl) {
     if (sasl.clients) ZABD_TRY(sasl::check(*sasl.clients));
@@ -27,13 +20,20 @@ SecurityShell::SecurityShell(boost::asio::io_context& io, const config::Config& 
                              RateLimitedLog& log)
     : config_(config), feed_(feed), log_(log), client_checks_(io), member_checks_(io), own_logins_(io) {}
 
-Result<void> SecurityShell::open() {
+Result<void> SecurityShell::open(const std::shared_ptr<const CredentialBoard>& credentials) {
     const auto budget = config::descriptor_budget(config_, descriptor_limit());
     if (config_.serves_tls()) {
         auto options = config::client_tls_options(config_, budget, cpu_limit());
-        ZABD_TRY(open_endpoint(client_tls_, std::move(options)));
+        options.own_is_revoked = revocation_check(credentials);
+        options.peer_is_revoked = client_revocation_check(credentials);
+        options.reviews_peers = false;  // the core ends open connections, and tells them why
+        client_tls_ = ZABD_TRY(tls::Endpoint::open(std::move(options)));
     }
-    if (config_.has_quorum_tls()) ZABD_TRY(open_endpoint(quorum_tls_, config::endpoint_options(config_.quorum_tls)));
+    if (config_.has_quorum_tls()) {
+        auto options = config::endpoint_options(config_.quorum_tls);
+        options.own_is_revoked = options.peer_is_revoked = revocation_check(credentials);
+        quorum_tls_ = ZABD_TRY(tls::Endpoint::open(std::move(options)));
+    }
     return check_sasl(config_.sasl);
 }
 
@@ -87,10 +87,10 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
 
 void SecurityShell::add_stats(ServerStats& stats) const {
     if (client_tls_) {
-        stats.certificates_expire["client"] = client_tls_->expires();
+        stats.tls_ports["client"] = client_tls_->status();
         stats.handshakes = client_tls_->counts();
     }
-    if (quorum_tls_) stats.certificates_expire["quorum"] = quorum_tls_->expires();
+    if (quorum_tls_) stats.tls_ports["quorum"] = quorum_tls_->status();
 }
 
 }  // namespace zabd::server

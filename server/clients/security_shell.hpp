@@ -10,6 +10,7 @@
 #include "net/tls/endpoint.hpp"
 #include "net/tls/ticket_keys.hpp"
 #include "server/feed/core_feed.hpp"
+#include "server/feed/credential_board.hpp"
 #include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 
@@ -26,7 +27,7 @@ public:
     /// All arguments must outlive the object.
     SecurityShell(boost::asio::io_context& io, const config::Config& config, CoreFeed& feed, RateLimitedLog& log);
 
-    Result<void> open();
+    Result<void> open(const std::shared_ptr<const CredentialBoard>& credentials);
     /// Call it when the own server line may have changed: new certificates must name its hosts.
     void update_member_hosts();
 

@@ -95,8 +95,8 @@ struct ServerStats {
     std::uint64_t http_waiting_requests = 0;
     std::uint64_t descriptors_open = 0;
     std::uint64_t descriptors_max = 0;
-    std::uint64_t server_log_lines_dropped = 0;                             // since start
-    std::map<std::string, std::chrono::sys_seconds> certificates_expire{};  // by the kind of port
+    std::uint64_t server_log_lines_dropped = 0;      // since start
+    std::map<std::string, tls::Status> tls_ports{};  // by the kind of port
 };
 
 }  // namespace zabd::server

@@ -5,7 +5,9 @@
 #include "config/dynamic_files.hpp"
 #include "config/listeners.hpp"
 #include "server/system/hung_files.hpp"
+#include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "znode/credential.hpp"
 
 #include <fmt/format.h>
 
@@ -23,19 +25,31 @@ using HealthWarnings = std::vector<wire::HealthRecord::Warning>;
 /// By then, a call that hangs within the check has been noticed, and names its file.
 constexpr auto kCheckOverdue = FileCall::kHangsAfter + std::chrono::seconds(1);
 
+std::string expiry_in_days(std::chrono::seconds left) {
+    const auto days = std::chrono::ceil<std::chrono::days>(left).count();
+    return days <= 0 ? "has expired" : days == 1 ? "expires within a day" : fmt::format("expires within {} days", days);
+}
+
 void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
-    constexpr std::chrono::days kNotice{14};
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    for (const auto& [port, end] : stats.certificates_expire) {
-        if (end - now > kNotice) continue;
-        const auto days = std::chrono::ceil<std::chrono::days>(end - now).count();
-        const auto when = days <= 0   ? "has expired"
-                          : days == 1 ? "expires within a day"
-                                      : fmt::format("expires within {} days", days);
-        warnings.push_back(
-            {wire::WarningKind::kCertificate,
-             fmt::format("the certificate of the {} port, or one of its CAs, {}. Renew it", port, when)});
+    const auto warn = [&](std::string text) { warnings.push_back({wire::WarningKind::kCertificate, std::move(text)}); };
+    for (const auto& [port, tls] : stats.tls_ports) {
+        if (tls.expires - now <= tls::kExpiryNotice)
+            warn(fmt::format("the certificate of the {} port, or one of its CAs, {}. Renew it", port,
+                             expiry_in_days(tls.expires - now)));
+        const auto list = std::ranges::find_if(tls.lists, [&](const auto& one) { return now >= one.announced_from; });
+        if (list != tls.lists.end())
+            warn(fmt::format("a CRL in the trust store of the {} port {}. Put a new one there", port,
+                             expiry_in_days(list->time - now)));
+        if (tls.refuses_files)
+            warn(fmt::format("the new certificates or CRLs of the {} port are not in force. See its log", port));
     }
+}
+
+void add_own_certificates(wire::HealthRecord& record, const ServerStats& stats) {
+    for (const auto& [port, tls] : stats.tls_ports)
+        for (const auto& own : tls.own)
+            record.certificates.insert({own.key, znode::fingerprint_of_subject(own.subject)});
 }
 
 /// The archive is stale once it has missed this many of its intervals: five minutes by default.
@@ -117,6 +131,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (restart_check_) begin_checks(stats, age_max);
     record.plaintext_too = config_.serves_tls() && config::exposes_plain_port(config_);
     record.declared_members = !config_.wanted_members_file.empty();
+    add_own_certificates(record, stats);
 
     auto& warnings = record.warnings;
     warn_of_clients(warnings, stats);
@@ -128,6 +143,14 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     warn_of_plaintext(warnings, config_, stats);
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
+}
+
+void HealthShell::warn_of_credentials(wire::HealthRecord& record, const core::Inspector& member) {
+    const auto known = member.credentials();
+    if (!known) return;
+    if (const auto& text = credential_expiry_.warning(known->table, member.credential_uses(), wall_now());
+        !text.empty())
+        record.warnings.push_back({wire::WarningKind::kCredential, text});
 }
 
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.

@@ -282,8 +282,10 @@ void service(Metrics& out, const Status& status, const ServerStats& stats) {
                 "TLS handshakes with clients that resumed a session by a ticket");
     auto& ends =
         out.family("zabd_certificate_expiry_timestamp_seconds", kGauge, "Time when the certificate in use expires");
-    for (const auto& [port, end] : stats.certificates_expire)
-        ends.add({{"port", port}}, end.time_since_epoch().count());
+    for (const auto& [port, tls] : stats.tls_ports) ends.add({{"port", port}}, tls.expires.time_since_epoch().count());
+    auto& lists = out.family("zabd_crl_expiry_timestamp_seconds", kGauge, "Time when the first CRL in use expires");
+    for (const auto& [port, tls] : stats.tls_ports)
+        if (!tls.lists.empty()) lists.add({{"port", port}}, tls.lists.front().time.time_since_epoch().count());
 }
 
 void limits(Metrics& out, const Status& status, const ServerStats& stats) {
