@@ -1,5 +1,7 @@
 #include "base/text.hpp"
 
+#include "base/token_text.hpp"
+
 #include <boost/algorithm/hex.hpp>
 
 #include <algorithm>
@@ -30,7 +32,7 @@ std::optional<std::string> from_hex(std::string_view text) {
 
 std::string printable(std::string_view text) {
     std::string shown;
-    for (const char one : text.substr(0, kPrintableBytesMax))
+    for (const char one : without_tokens(text.substr(0, kPrintableBytesMax)))
         shown += one >= 0x20 && one < 0x7f ? std::string{one} : "\\x" + hex_of_bytes({&one, 1});
     return text.size() > kPrintableBytesMax ? shown + "..." : shown;
 }
