@@ -39,7 +39,7 @@ public:
     ~BlockingWatch();
 
     /// Waits for the next event; nullopt if none arrives within `timeout`. Throws if no event can arrive any more:
-    /// kClosed, kAuthFailed, kSessionExpired.
+    /// kClosed, kSessionExpired, and the errors of is_auth_failure().
     std::optional<Event> next(Millis timeout);
 
 private:

@@ -128,7 +128,7 @@ public:
 
     /// Waits until the client has a session. Fails with kOperationTimeout after `timeout` (zero:
     /// Options::operation_timeout), with kSessionExpired if Options::session has expired and renew_session is false,
-    /// and with kAuthFailed and kClosed.
+    /// with kClosed, and with the errors of is_auth_failure().
     template <boost::asio::completion_token_for<void(error_code)> Token = Awaited>
     auto connected(Millis timeout = {}, Token&& token = {}) const {
         using Signature = SignatureFor<void, Token>;

@@ -1,5 +1,6 @@
 #include "client/engine.hpp"
 
+#include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "client/as_value.hpp"
@@ -19,6 +20,7 @@
 #include <chrono>
 #include <cstdio>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace zabd::client {
@@ -38,12 +40,13 @@ Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 /// Finds configuration errors, which are not retryable. It runs only at construction, because later a file may be
 /// missing briefly during a certificate or key rotation.
 std::optional<std::string> find_config_error(std::string_view connection_string, const Options& options,
-                                             Channel& channel) {
+                                             Channel& channel, TokenSource& token) {
     if (const auto parsed = ConnectionString::parse(connection_string); !parsed) return parsed.error().where;
     if (options.tls)
         if (const auto loaded = channel.load(*options.tls); !loaded) return "TLS: " + loaded.error().where;
     if (options.sasl)
         if (const auto usable = check(*options.sasl); !usable) return "SASL: " + usable.error().where;
+    if (const auto loaded = token.load(); !loaded) return loaded.error().where;
     return std::nullopt;
 }
 
@@ -59,6 +62,7 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       protocol_(options, target_.chroot),
       rotation_(target_.hosts, options_, std::hash<std::string>{}(random_id())),
       report_(options_, rotation_),
+      token_(options_),
       dialer_(executor_, options_, protocol_, report_),
       members_watch_(options.follow_members ? std::make_shared<MembersWatch>() : nullptr),
       timer_(executor_),
@@ -68,7 +72,7 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       near_timer_(executor_),
       input_(std::make_unique_for_overwrite<char[]>(kInputBytes)) {
     if (target_.tls && !options_.tls) options_.tls.emplace();
-    if (const auto problem = find_config_error(connection_string, options_, dialer_.channel())) {
+    if (const auto problem = find_config_error(connection_string, options_, dialer_.channel(), token_)) {
         config_error_ = Errc::kBadArguments;
         report_.misconfigured(*problem);
     }
@@ -190,7 +194,7 @@ Standing Engine::standing() const {
 
 std::error_code Engine::end_reason() const {
     if (protocol_.state() == State::kClosed) return Errc::kClosed;
-    if (protocol_.state() == State::kAuthFailed) return Errc::kAuthFailed;
+    if (protocol_.state() == State::kAuthFailed) return protocol_.auth_failure();
     if (protocol_.terminated()) return Errc::kSessionExpired;
     return config_error_;
 }
@@ -287,11 +291,15 @@ asio::awaitable<void> Engine::keep_connected() {
         auto attempt = dialer_.dial(host, rotation_.round(), shared_from_this());
         auto login = co_await std::move(attempt);
         close_if_inherited();
+        if (!login && dialer_.channel().certificate_revoked()) {
+            handle_refused_credential();
+            after_input();
+        }
         if (!login || protocol_.terminated()) continue;
         rotation_.reached(dialer_.peer().address().to_string());
         const auto timeout = rotation_.handshake_timeout(protocol_.session_timeout());
         established_ = false;
-        protocol_.connected(now(), std::move(*login));
+        protocol_.connected(now(), std::move(*login), token_for(host));
         wait_for_input();
         after_input();
         // A server that accepts the connection but does not reply is as useless as one that does not accept it.
@@ -352,8 +360,27 @@ void Engine::lose_connection(const std::string& why) {
     const auto server = report_.server();
     const auto repeated = protocol_.counters().requests_repeated;
     report_.lost(why);
+    handle_refused_credential();
     disconnect();
     report_.log_loss(server, why, protocol_.counters().requests_repeated - repeated);
+}
+
+std::string Engine::token_for(const Host& host) {
+    using enum TokenSource::Link;
+    std::ignore = token_.load();
+    const bool is_private = options_.tls || options_.open_socket || is_loopback(host.name);
+    return token_.token_for(report_.server(), is_private ? kPrivate : kExposed);
+}
+
+/// A refusal is final, unless a rotation has replaced the credential's file since this connection began.
+void Engine::handle_refused_credential() {
+    const auto& channel = dialer_.channel();
+    const auto error = channel.certificate_revoked() ? Errc::kCertificateRevoked : protocol_.credential_error();
+    if (!error || protocol_.terminated()) return;
+    if (error == Errc::kUnimplemented) return token_.note_unsupported(report_.server());
+    const bool renewed =
+        error == Errc::kCertificateRevoked ? options_.tls && channel.has_new_files(*options_.tls) : token_.renew();
+    if (!renewed) protocol_.shut_out(error);
 }
 
 void Engine::disconnect() {
@@ -415,6 +442,8 @@ void Engine::write_output() {
             });
             return;
         }
+        // The server has closed. Its reason may still be unread, so leave it to the reader to find the end.
+        if (error == asio::error::broken_pipe || error == asio::error::connection_reset) return;
         if (error) return lose_connection(channel.explain(error));
         if (bytes.empty()) return;
     }

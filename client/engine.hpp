@@ -23,6 +23,7 @@
 #include "client/process.hpp"
 #include "client/protocol.hpp"
 #include "client/refusals.hpp"
+#include "client/token_source.hpp"
 #include "client/waiters.hpp"
 #include "client/weak_registry.hpp"
 
@@ -126,6 +127,8 @@ private:
     /// Disconnects, and counts and logs a lost connection.
     void lose_connection(const std::string& why);
     void disconnect();
+    [[nodiscard]] std::string token_for(const Host& host);
+    void handle_refused_credential();
     void set_timer();
     void finish_waiters();
     void end_session();
@@ -148,6 +151,7 @@ private:
     HostRotation rotation_;
     ConnectionReport report_;
     Refusals refusals_;
+    TokenSource token_;
     Dialer dialer_;
     std::shared_ptr<MembersWatch> members_watch_;  // with Options::follow_members only
     Move move_ = Move::kNone;

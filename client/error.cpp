@@ -1,6 +1,7 @@
 #include "client/error.hpp"
 
 #include "client/process.hpp"
+#include "wire/auth_refusals.hpp"
 
 #include <boost/asio/error.hpp>
 
@@ -11,7 +12,7 @@
 namespace zabd::client {
 namespace {
 
-const char* text_of(Errc code) {
+std::string_view text_of(Errc code) {
     switch (code) {
         case Errc::kSystemError: return "the server refused or failed; its log names the limit or the fault";
         case Errc::kRuntimeInconsistency: return "not tried: an earlier operation of the multi failed";
@@ -49,8 +50,17 @@ const char* text_of(Errc code) {
         case Errc::kOtherHistory:
             return "the position is from before a restore, or of another ensemble; read the subtree again";
         case Errc::kSnapshotLost: return "the read was interrupted, and the subtree has changed meanwhile; begin again";
+        case Errc::kTokenUnknown: return wire::kTokenUnknown;
+        case Errc::kTokenExpired: return wire::kTokenExpired;
+        case Errc::kTokenRevoked: return wire::kTokenRevoked;
+        case Errc::kCertificateRevoked: return wire::kCertificateRevoked;
     }
-    return nullptr;
+    return {};
+}
+
+bool is_invalid_credential(const std::error_code& error) {
+    return error == Errc::kTokenUnknown || error == Errc::kTokenExpired || error == Errc::kTokenRevoked ||
+           error == Errc::kCertificateRevoked;
 }
 
 #pragma GCC diagnostic push
@@ -60,8 +70,8 @@ class Category final : public boost::system::error_category {
 public:
     [[nodiscard]] const char* name() const noexcept override { return "zookeeper"; }
     [[nodiscard]] std::string message(int code) const override {
-        const auto* text = text_of(static_cast<Errc>(code));
-        return text ? text : "ZooKeeper error " + std::to_string(code);
+        const auto text = text_of(static_cast<Errc>(code));
+        return text.empty() ? "ZooKeeper error " + std::to_string(code) : std::string(text);
     }
 };
 #pragma GCC diagnostic pop
@@ -76,7 +86,12 @@ const std::error_category& category() noexcept {
 bool may_have_been_applied(const std::error_code& error) noexcept {
     static const std::error_code kCancelled = boost::system::error_code(boost::asio::error::operation_aborted);
     return error == Errc::kConnectionLoss || error == Errc::kOperationTimeout || error == Errc::kSessionExpired ||
-           error == Errc::kClosed || error == Errc::kMarshallingError || error == kCancelled;
+           error == Errc::kClosed || error == Errc::kMarshallingError || error == kCancelled ||
+           is_invalid_credential(error);
+}
+
+bool is_auth_failure(const std::error_code& error) noexcept {
+    return error == Errc::kAuthFailed || is_invalid_credential(error);
 }
 
 bool is_retryable(const std::error_code& error) noexcept {

@@ -7,8 +7,8 @@
 //
 // Was it applied? kNotSent means that no server has taken up the request, so it had no effect. After kConnectionLoss,
 // kOperationTimeout, kSessionExpired, kClosed, kMarshallingError and operation_aborted (cancelled) the request may have
-// been applied: may_have_been_applied() is true for these. All other codes are the server's reply, or the client
-// refused to send the request.
+// been applied: may_have_been_applied() is true for these, and for the errors of tokens and certificates, which may end a
+// connection at any time. All other codes are the server's reply, or the client refused to send the request.
 #pragma once
 
 #include <boost/system/error_code.hpp>
@@ -57,6 +57,10 @@ enum class Errc {
     kPositionTooOld = -1005,   // the member's log no longer has the changes after this position
     kOtherHistory = -1006,     // the position is from before a restore, or of another ensemble
     kSnapshotLost = -1007,     // the server has dropped the snapshot, and the nodes that were read have changed since
+    kTokenUnknown = -1008,     // this and the next three are final, like kAuthFailed
+    kTokenExpired = -1009,
+    kTokenRevoked = -1010,
+    kCertificateRevoked = -1011,
 };
 
 const std::error_category& category() noexcept;
@@ -69,6 +73,10 @@ bool may_have_been_applied(const std::error_code& error) noexcept;
 /// True if the same request may succeed later without a change: the cause was the connection, the session, a missing
 /// quorum, the load, or a full disk or limit of the server. It knows the recipes' errors too.
 bool is_retryable(const std::error_code& error) noexcept;
+
+/// True if a server has refused the client's credentials, which ends the client (State::kAuthFailed). A denied permission
+/// is kNoAuth instead.
+bool is_auth_failure(const std::error_code& error) noexcept;
 
 /// The exception of awaited and blocking operations: an error code, and a text that names operation, path and cause.
 ///

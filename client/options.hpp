@@ -80,6 +80,13 @@ struct Options {
     /// the client connects when it can. on_background_error is told if it has no session after operation_timeout, and
     /// if a server refuses its credentials.
     bool wait_for_session = true;
+    /// The client presents it on each connection, before any request. Without `tls`, the network can read it.
+    std::optional<std::string> token{};
+    /// In place of `token`: a file with it in the first line. It is read for each connection, so that a client whose token
+    /// ends goes on if the file has another by then.
+    std::optional<std::string> token_file{};
+    /// False: the client does without its token at ZooKeeper and zabd 0.6, and in plaintext to another machine.
+    bool token_required = true;
 };
 
 }  // namespace zabd::client

@@ -1,6 +1,7 @@
 #include "client/protocol.hpp"
 
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "client/error.hpp"
 #include "client/request_maker.hpp"
 #include "wire/connect.hpp"
@@ -77,7 +78,7 @@ Counters Protocol::counters() const {
 
 std::error_code Protocol::refusal(const Request& request) const {
     if (closing_ || state_ == State::kClosed) return Errc::kClosed;
-    if (state_ == State::kAuthFailed) return Errc::kAuthFailed;
+    if (state_ == State::kAuthFailed) return auth_failure();
     if (terminated()) return Errc::kSessionExpired;
     if (request.error) return request.error;
     if (request.frame.size() > options_.request_bytes_max) return Errc::kRequestTooLarge;
@@ -162,12 +163,13 @@ void Protocol::set_state(State state) {
 
 // --- the connection --------------------------------------------------------------------------------------------------
 
-void Protocol::connected(Instant now, Login login) {
+void Protocol::connected(Instant now, Login login, std::string token) {
     ZABD_ASSERT(phase_ == Phase::kDown);
     ZABD_ASSERT(preface_.empty());
     phase_ = Phase::kHandshake;
     served_ = false;
     fault_ = nullptr;
+    token_ = std::move(token);
     splitter_ = wire::FrameSplitter(options_.reply_bytes_max);
     login_.reset();
     if (login.exchange) login_.emplace(std::move(login));
@@ -181,6 +183,7 @@ void Protocol::disconnected(Instant now) {
     if (phase_ == Phase::kDown) return;
     phase_ = Phase::kDown;
     preface_.clear();
+    credential_error_ = {};
     inheritance_ = AclInheritance(options_.request_bytes_max);
     const auto [lost, repeated] = queue_.rewind(options_.retry_reads);
     if (closing_) {
@@ -202,7 +205,7 @@ void Protocol::handle_connect_reply(std::string_view frame, Instant now) {
     if (reply->timeout_ms <= 0 || reply->session == SessionId::kNone) return handle_expired_session();
     session_.granted(*reply, state_);
     heartbeat_.granted(Millis(reply->timeout_ms));
-    if (!login_) return begin_requests(now);
+    if (!login_) return present_token(now);
     phase_ = Phase::kLoggingIn;
     append_framed(preface_, login_->first_frame());
 }
@@ -211,19 +214,63 @@ void Protocol::handle_login_reply(std::string_view frame, Instant now) {
     ZABD_ASSERT(login_);
     const auto next = login_->handle_reply(frame);
     if (!next) return fail_authentication(next.error().where);
-    next->has_value() ? append_framed(preface_, **next) : begin_requests(now);
+    next->has_value() ? append_framed(preface_, **next) : present_token(now);
 }
 
 /// Final, as in ZooKeeper's clients: requests that need an identity must not be sent without it.
 void Protocol::fail_authentication(std::string why) {
     auth_error_ = std::move(why);
     fault_ = auth_error_.c_str();
+    shut_out(Errc::kAuthFailed);
+}
+
+void Protocol::shut_out(std::error_code error) {
+    ZABD_ASSERT(is_auth_failure(error));
+    auth_failure_ = static_cast<Errc>(error.value());
     set_state(State::kAuthFailed);
-    fail_all(Errc::kAuthFailed);
+    fail_all(error);
+}
+
+/// Requests wait for the reply, so that none is lost at a member that cannot judge the token yet, and closes.
+void Protocol::present_token(Instant now) {
+    if (token_.empty()) return begin_requests(now);
+    phase_ = Phase::kPresentingToken;
+    append_framed(preface_, frame_of(kXidAuth, OpCode::kAuth, wire::AuthRequest{0, "token", token_}));
+}
+
+void Protocol::handle_token_reply(std::string_view frame, Instant now) {
+    wire::Decoder in(frame);
+    wire::ReplyHeader header;
+    wire::decode(in, header);
+    if (in.failed() || header.xid != kXidAuth) {
+        fault_ = "invalid reply to the token";
+    } else if (header.error == wire::ErrorCode::kOk) {
+        begin_requests(now);
+    } else if (!handle_reason(in.rest())) {
+        note_refusal(Errc::kUnimplemented, "the server knows no tokens, which need zabd 0.7.0 or later");
+    }
+}
+
+void Protocol::note_refusal(Errc error, std::string why) {
+    credential_error_ = error;
+    auth_error_ = std::move(why);
+    fault_ = auth_error_.c_str();
+}
+
+bool Protocol::handle_reason(std::string_view body) {
+    wire::Decoder in(body);
+    std::string_view reason;
+    wire::decode(in, reason);
+    if (in.failed() || reason.empty()) return false;
+    auto error = Errc::kAuthFailed;
+    for (const auto known : {Errc::kTokenUnknown, Errc::kTokenExpired, Errc::kTokenRevoked, Errc::kCertificateRevoked})
+        if (reason == make_error_code(known).message()) error = known;
+    note_refusal(error, printable(reason));
+    return true;
 }
 
 void Protocol::begin_requests(Instant now) {
-    ZABD_ASSERT(phase_ == Phase::kHandshake || phase_ == Phase::kLoggingIn);
+    ZABD_ASSERT(phase_ != Phase::kDown && phase_ != Phase::kEstablished);
     phase_ = Phase::kEstablished;
     login_.reset();
     if (closing_) return append_close(now);
@@ -263,6 +310,7 @@ void Protocol::receive(std::string_view bytes, Instant now) {
         switch (phase_) {
             case Phase::kHandshake: handle_connect_reply(*frame, now); break;
             case Phase::kLoggingIn: handle_login_reply(*frame, now); break;
+            case Phase::kPresentingToken: handle_token_reply(*frame, now); break;
             default: handle_reply(*frame, now);
         }
     }
@@ -287,7 +335,7 @@ void Protocol::handle_reply(std::string_view frame, Instant now) {
             events_.add();
             return router_.send_batch(in.rest());
         case wire::kXidPing: return heartbeat_.ping_answered();
-        case kXidAuth: return handle_auth_reply(as_error(header.error));
+        case kXidAuth: return handle_auth_reply(as_error(header.error), in.rest());
         case kXidSetWatches:
             // After the last of these replies, all events up to its zxid have arrived.
             if (replay_.rearmed() && header.error == wire::ErrorCode::kOk) session_.saw(header.zxid);
@@ -353,7 +401,9 @@ void Protocol::handle_lock_event(const wire::WatcherEvent& event, Zxid zxid) {
     router_.send_event(event.type == wire::kLockGranted ? kLockGranted : kPlaceChanged, event.path, zxid);
 }
 
-void Protocol::handle_auth_reply(std::error_code error) {
+/// A refusal with a reason also comes unasked, when a token or a certificate ends.
+void Protocol::handle_auth_reply(std::error_code error, std::string_view body) {
+    if (error && handle_reason(body)) return;
     const auto call = identities_.answer();
     if (!call) return;
     if (error) fail_authentication("the server refused the credentials");

@@ -71,8 +71,9 @@ public:
 
     // --- the connection ---
 
-    /// There must be no connection yet, or disconnected() must have ended it.
-    void connected(Instant now, Login login = {});
+    /// There must be no connection yet, or disconnected() must have ended it. Unless `token` is empty, no request is sent
+    /// before the server has accepted it.
+    void connected(Instant now, Login login = {}, std::string token = {});
     void disconnected(Instant now);
     /// Gives up the session as if it had expired, and all knowledge of zxids. There must be no connection.
     void start_afresh();
@@ -85,6 +86,11 @@ public:
     void ping(Instant now);
     /// Why the connection must be closed; nullptr if it need not.
     [[nodiscard]] const char* fault() const { return fault_; }
+    /// If that fault is a refused token or certificate: the reason, or kUnimplemented from a server that knows no tokens.
+    /// The client may have new credentials for the next connection, so Engine decides whether to call shut_out().
+    [[nodiscard]] std::error_code credential_error() const { return credential_error_; }
+    /// Ends the client, and completes all calls with this error of is_auth_failure().
+    void shut_out(std::error_code error);
     /// When tick() must be called at the latest. Instant::max() if nothing waits and there is no connection.
     [[nodiscard]] Instant next_wakeup() const;
 
@@ -94,6 +100,8 @@ public:
     [[nodiscard]] State state() const { return state_; }
     /// True if no request will ever be sent again: closed, refused credentials, or expired without renewal.
     [[nodiscard]] bool terminated() const;
+    /// Why the state is kAuthFailed.
+    [[nodiscard]] std::error_code auth_failure() const { return auth_failure_.load(); }
     [[nodiscard]] Session session() const { return session_.get(); }
     [[nodiscard]] SessionId session_id() const { return session_.id(); }
     [[nodiscard]] Millis session_timeout() const { return heartbeat_.timeout(); }
@@ -103,8 +111,8 @@ public:
     /// All counters except those of connections.
     [[nodiscard]] Counters counters() const;
     // Like all functions above this section, these may only be called on the client's strand:
-    /// True once the server has replied to the connect request on this connection, and SASL authentication, if any, has
-    /// succeeded.
+    /// True once the server has replied to the connect request on this connection, and has accepted the SASL login and
+    /// the token, if there are any.
     [[nodiscard]] bool established() const { return phase_ == Phase::kEstablished; }
     /// True once the server has sent anything after that. A server that accepts the session and then closes the
     /// connection is no better than one that does not accept connections.
@@ -114,7 +122,7 @@ public:
     [[nodiscard]] bool awaits_reply() const { return queue_.awaits_reply(); }
 
 private:
-    enum class Phase : std::uint8_t { kDown, kHandshake, kLoggingIn, kEstablished };
+    enum class Phase : std::uint8_t { kDown, kHandshake, kLoggingIn, kPresentingToken, kEstablished };
 
     /// `numbers` are in ascending order.
     void cancel(const std::vector<Number>& numbers, std::error_code error);
@@ -127,17 +135,22 @@ private:
     void handle_expired_session();
     void handle_login_reply(std::string_view frame, Instant now);
     void fail_authentication(std::string why);
+    void present_token(Instant now);
+    void handle_token_reply(std::string_view frame, Instant now);
+    void note_refusal(Errc error, std::string why);
+    /// False: the body of AuthFailed has no reason.
+    bool handle_reason(std::string_view body);
     void begin_requests(Instant now);
 
     void handle_reply(std::string_view frame, Instant now);
     void finish(const RequestQueue::Answered& request, std::string_view body, Instant now);
     void handle_event(std::string_view body, Zxid zxid);
     void handle_lock_event(const wire::WatcherEvent& event, Zxid zxid);
-    void handle_auth_reply(std::error_code error);
+    void handle_auth_reply(std::error_code error, std::string_view body);
 
     Options options_;
     std::atomic<State> state_ = State::kConnecting;
-    std::string auth_error_;  // why the state is kAuthFailed
+    std::atomic<Errc> auth_failure_ = Errc::kAuthFailed;
     bool closing_ = false;
     std::unique_ptr<Call> close_call_;
     Number close_number_ = 0;
@@ -146,6 +159,9 @@ private:
     Phase phase_ = Phase::kDown;
     bool served_ = false;
     const char* fault_ = nullptr;
+    std::string auth_error_;  // the text of fault_, if the server has refused credentials
+    std::error_code credential_error_;
+    std::string token_;
     wire::FrameSplitter splitter_;
     std::string preface_;             // sent before the queue: connect request, login, identities, watches, and what
                                       // inheritance_ has made

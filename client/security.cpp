@@ -34,6 +34,19 @@ constexpr const char* kNotBuiltIn = "this program was built without it: set zabd
     return own;
 }
 
+[[maybe_unused]] tls::Options tls_options(const Tls& options) {
+    tls::Options wanted;
+    wanted.key_store = {.location = options.certificate, .password = options.password, .key = options.key};
+    wanted.trust_store = {.location = options.ca, .password = options.ca_password, .needs_no_trusted_entries = true};
+    wanted.trusts_system = options.ca.empty();
+    wanted.checks_server_host = options.check_server_name;
+    return wanted;
+}
+
+bool is_revoked_at(const tls::Stream& stream) {
+    return stream.refused_certificate() == tls::RefusedCertificate::kOurs && stream.failure().ends_with("revoked");
+}
+
 }  // namespace
 
 boost::system::error_code Channel::open(const std::function<int()>& open_socket, const asio::ip::tcp& protocol) {
@@ -74,12 +87,7 @@ Result<void> Channel::load(const Tls& options) {
     if (options.certificate.empty() && !options.key.empty())
         return failure(ErrorKind::kBadConfig, "there is a key, but the name of its certificate is empty");
     if constexpr (kHasSecurity) {
-        tls::Options wanted;
-        wanted.key_store = {.location = options.certificate, .password = options.password, .key = options.key};
-        wanted.trust_store = {
-            .location = options.ca, .password = options.ca_password, .needs_no_trusted_entries = true};
-        wanted.trusts_system = options.ca.empty();
-        wanted.checks_server_host = options.check_server_name;
+        const auto wanted = tls_options(options);
         if (auto state = tls::fingerprint_of_files(wanted); !context_ || state != files_state_) {
             context_ = ZABD_TRY(tls::Context::open(wanted, {.as_client = true}));
             files_state_ = std::move(state);
@@ -89,7 +97,13 @@ Result<void> Channel::load(const Tls& options) {
     return failure(ErrorKind::kUnsupported, kNotBuiltIn);
 }
 
+bool Channel::has_new_files(const Tls& options) const {
+    if constexpr (kHasSecurity) return tls::fingerprint_of_files(tls_options(options)) != files_state_;
+    return false;
+}
+
 Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
+    revoked_ = false;
     ZABD_TRY(load(options));
     if constexpr (kHasSecurity) {
         const std::vector names{options.server_name.empty() ? host : options.server_name};
@@ -106,6 +120,7 @@ asio::awaitable<Result<void>> Channel::encrypt(const Tls& options, const std::st
         if constexpr (kHasSecurity) progress = tls_->handshake();
         if (progress == Progress::kDone) co_return Result<void>();
         if (progress == Progress::kFailed) {
+            revoked_ = is_revoked_at(*tls_);
             const auto why =
                 tls_->failure().empty() ? "closed by the server: is this its port for TLS?" : tls_->failure();
             co_return failure(ErrorKind::kIo, why);
@@ -152,6 +167,7 @@ std::string Channel::explain(const boost::system::error_code& error) {
         std::array<char, 1> byte{};
         boost::system::error_code ignored;
         read_some(byte, ignored);
+        revoked_ = is_revoked_at(*tls_);
         if (!tls_->failure().empty()) return "TLS: " + tls_->failure();
     }
     return error == asio::error::eof ? "closed by the server" : error.message();

@@ -46,6 +46,8 @@ public:
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
     /// Reads the files, unless they are unchanged since the last call.
     Result<void> load(const Tls& options);
+    /// Whether they have changed since then.
+    [[nodiscard]] bool has_new_files(const Tls& options) const;
     /// The TLS handshake. close() ends it early.
     boost::asio::awaitable<Result<void>> encrypt(const Tls& options, const std::string& host);
     void close();
@@ -59,6 +61,9 @@ public:
     std::size_t write_some(std::string_view bytes, boost::system::error_code& error);
     /// Describes an error of these calls.
     [[nodiscard]] std::string explain(const boost::system::error_code& error);
+    /// Whether the server has ended the latest TLS connection with the alert that our certificate is revoked. Valid after
+    /// encrypt() or explain(), also once the socket is closed.
+    [[nodiscard]] bool certificate_revoked() const { return revoked_; }
 
 private:
     Result<void> begin_tls(const Tls& options, const std::string& host);
@@ -67,6 +72,7 @@ private:
     std::shared_ptr<const tls::Context> context_;
     std::string files_state_;  // when context_ was made
     std::shared_ptr<tls::Stream> tls_;
+    bool revoked_ = false;
     std::string unwritten_;  // TLS has begun to send these, so they can no longer be withdrawn
 };
 

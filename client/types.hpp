@@ -124,7 +124,7 @@ enum class State : std::uint8_t {
     kConnectedReadOnly,  // to a server without a quorum: reads only, possibly of old data
     kSuspended,          // the connection is lost; the session and its ephemeral nodes may or may not still exist
     kLost,               // the session and its ephemeral nodes are gone; kConnected follows if the session is renewed
-    kAuthFailed,         // the server refused an add_auth; final
+    kAuthFailed,         // a server has refused the credentials, and each call says why; final
     kClosed,             // final
 };
 const char* name_of(State state);

@@ -168,7 +168,8 @@ auto Reconciler::then(auto handle) {
         const bool not_renewed = error == Errc::kSessionExpired && client_.state() == client::State::kLost;
         if (is_retryable(error) && !not_renewed) return retry_later(error);
         busy_ = false;
-        error == Errc::kClosed || error == Errc::kAuthFailed || not_renewed ? give_up(error) : handle(error, result...);
+        const bool ended = error == Errc::kClosed || client::is_auth_failure(error) || not_renewed;
+        ended ? give_up(error) : handle(error, result...);
         step();
     };
     return asio::bind_executor(pause_.get_executor(), std::move(complete));
@@ -311,7 +312,8 @@ void Reconciler::refuse(const std::shared_ptr<Owner>& owner, const std::shared_p
 }
 
 void Reconciler::give_up(const error_code& error) {
-    const bool session_ends = error == Errc::kClosed || error == Errc::kAuthFailed || error == Errc::kSessionExpired;
+    const bool session_ends =
+        error == Errc::kClosed || client::is_auth_failure(error) || error == Errc::kSessionExpired;
     if (!session_ends) removal_failure_ = error;
     if (owners_.empty() ? !session_ends : error != Errc::kClosed) report(error);
     for (const auto& owner : std::exchange(owners_, {})) owner->fail(error);

@@ -1,4 +1,5 @@
 // Client and its transactions.
+#include "client/bundle.hpp"
 #include "client/hosts.hpp"
 #include "recipes/config_watch.hpp"
 #include "recipes/fence.hpp"
@@ -29,7 +30,9 @@ client::Options inner_options(const Options& outer) {
                             .default_acl = inner_acl(outer.default_acl),
                             .accept_older_state = outer.accept_older_state,
                             .prefer_near = outer.prefer_near,
-                            .wait_for_session = outer.wait_for_session};
+                            .wait_for_session = outer.wait_for_session,
+                            .token = outer.token,
+                            .token_file = outer.token_file};
     if (outer.on_background_error)
         options.on_background_error = [handler = outer.on_background_error](const client::Failure& failure) {
             handler(outer_error(failure.code(), failure.what()));
@@ -162,6 +165,14 @@ Client::Impl::Impl(std::string_view servers, const client::Options& options)
 
 Client::Client(std::string_view servers, const Options& options)
     : impl_(translated([&] { return std::make_shared<Impl>(servers, inner_options(options)); })) {}
+
+Client Client::from_bundle(const std::string& directory, Options options) {
+    const auto bundle = translated([&] { return client::read_bundle(directory, inner_options(options)); });
+    const auto& tls = bundle.options.tls.value();
+    options.tls = {tls.ca, tls.certificate, tls.key, tls.password, tls.ca_password, tls.server_name};
+    options.token_file = bundle.options.token_file;
+    return Client(bundle.servers, options);
+}
 
 const Origin& Access::origin(const Client& client) {
     translated([&] { client.impl_->thread()->refuse_forked_child(); });

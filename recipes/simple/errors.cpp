@@ -16,6 +16,10 @@ static_assert(same_number(Errc::kRequestTooLarge, client::Errc::kRequestTooLarge
 static_assert(same_number(Errc::kPositionTooOld, client::Errc::kPositionTooOld));
 static_assert(same_number(Errc::kOtherHistory, client::Errc::kOtherHistory));
 static_assert(same_number(Errc::kSnapshotLost, client::Errc::kSnapshotLost));
+static_assert(same_number(Errc::kTokenUnknown, client::Errc::kTokenUnknown));
+static_assert(same_number(Errc::kTokenExpired, client::Errc::kTokenExpired));
+static_assert(same_number(Errc::kTokenRevoked, client::Errc::kTokenRevoked));
+static_assert(same_number(Errc::kCertificateRevoked, client::Errc::kCertificateRevoked));
 static_assert(same_number(Errc::kMixedContenders, recipes::LockErrc::kMixedContenders));
 static_assert(same_number(Errc::kContenderGone, recipes::LockErrc::kContenderGone));
 static_assert(same_number(Errc::kLimitDiffers, recipes::LockErrc::kLimitDiffers));

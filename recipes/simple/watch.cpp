@@ -77,6 +77,7 @@ private:
             reported_ = false;
             call(callbacks->call);
         } else if (ends_watch(*error)) {
+            if (is_shut_out(*error)) call([&] { throw Error(*error); });
             if (callbacks->ended) call(callbacks->ended);
             return callbacks_.reset();
         } else if (!error->is_retryable() && !std::exchange(reported_, true)) {
@@ -97,9 +98,13 @@ private:
 
     void report() const { client::report_callback_error(origin_.on_callback_error, name_); }
 
+    static bool is_shut_out(const Error& error) {
+        return client::is_auth_failure(static_cast<client::Errc>(error.code()));
+    }
+
     static bool ends_watch(const Error& error) {
         const auto code = static_cast<client::Errc>(error.code());
-        return code == client::Errc::kClosed || code == client::Errc::kAuthFailed || code == client::Errc::kWatchClosed;
+        return code == client::Errc::kClosed || code == client::Errc::kWatchClosed || is_shut_out(error);
     }
 
     Origin origin_;

@@ -70,12 +70,16 @@ enum class Errc {
     kPositionTooOld = -1005,   // the server's log no longer has the changes after the position: read the subtree again
     kOtherHistory = -1006,     // the position is from before a restore, or of another ensemble: the same
     kSnapshotLost = -1007,     // the read of a subtree was interrupted, and the subtree has changed meanwhile
-    kMixedContenders = 1,      // clients of both Curator and kazoo use the lock, and ignore each other
-    kContenderGone = 2,        // the session expired during the wait for a grant, or its node was deleted: see Lock
-    kLimitDiffers = 4,         // other clients give the semaphore another number of leases
-    kFenced = 5,               // the write was refused, because its grant was lost
-    kOpenPath = 6,             // the lock has an ACL, but that of its path lets anybody delete the holder
-    kOutOfRange = 100,         // a counter would overflow, or a tree exceeds the limits of its cache
+    kTokenUnknown = -1008,  // this and the next three end the client, like kAuthFailed. A denied permission is kNoAuth
+    kTokenExpired = -1009,
+    kTokenRevoked = -1010,
+    kCertificateRevoked = -1011,
+    kMixedContenders = 1,  // clients of both Curator and kazoo use the lock, and ignore each other
+    kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted: see Lock
+    kLimitDiffers = 4,     // other clients give the semaphore another number of leases
+    kFenced = 5,           // the write was refused, because its grant was lost
+    kOpenPath = 6,         // the lock has an ACL, but that of its path lets anybody delete the holder
+    kOutOfRange = 100,     // a counter would overflow, or a tree exceeds the limits of its cache
 };
 
 /// what() names operation, path and cause.
@@ -171,6 +175,11 @@ struct Options {
     /// can. on_background_error is told if it has no session after operation_timeout, and if a server refuses its
     /// credentials. Until then the state is kSuspended, and calls wait as after a lost connection.
     bool wait_for_session = true;
+    /// The client presents it on each connection, before any request. Without `tls`, the network can read it.
+    std::optional<std::string> token{};
+    /// In place of `token`: a file with it in the first line. It is read for each connection, so that a client whose token
+    /// ends goes on if the file has another by then.
+    std::optional<std::string> token_file{};
 };
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
@@ -245,6 +254,7 @@ struct Event {
 /// thread, before the function that creates the watch returns, and its exceptions go to the caller. Later calls may
 /// skip states, but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error
 /// once, and the watch keeps trying. A change that an ACL has hidden is noticed within three session timeouts.
+/// If a server refuses the client's credentials, on_callback_error gets the reason, and the watch ends.
 class Watch {
 public:
     Watch(Watch&&) noexcept;
@@ -267,6 +277,9 @@ public:
     /// Waits for a session, unless Options::wait_for_session is false. `servers` reads "a:2181,b:2181", and may end with
     /// a chroot such as "/app".
     explicit Client(std::string_view servers, const Options& options = {});
+    /// The same with the servers, the CA and the certificate of an application's bundle, as `zabd init` writes it. If
+    /// that directory is incomplete, it fails with kBadArguments.
+    [[nodiscard]] static Client from_bundle(const std::string& directory, Options options = {});
 
     /// Ends the session, within a second. Calls that wait in other threads fail with kClosed.
     void close();

@@ -1,7 +1,8 @@
 # End to end: pytest with the programs just built. Each file is an entry of ctest.
 
 add_custom_target(e2e-tests)
-add_dependencies(e2e-tests zabd zabctl zabd-client-tests zabd-client-soak zabd-recipes-tests zabd-recipes-contender)
+add_dependencies(e2e-tests zabd zabctl zabd-client-tests zabd-client-soak zabd-recipes-tests zabd-recipes-contender
+    zabd-recipes-holder)
 
 # zabd_e2e_test(<name> <file> <label> <timeout> <arguments of pytest>...)
 function(zabd_e2e_test name file label timeout)
