@@ -1,6 +1,7 @@
 #include "programs/zabctl/command.hpp"
 
 #include "base/base64.hpp"
+#include "base/token_text.hpp"
 #include "programs/zabctl/command_failure.hpp"
 #include "wire/acl_text.hpp"
 #include "znode/path.hpp"
@@ -15,6 +16,10 @@ namespace zabd::zabctl {
 namespace {
 
 client::Acl parse_entry(const std::string& word, const Output& output) {
+    if (has_token(word))
+        throw Failure(kUsage,
+                      "the ACL has a token, which others could read there; write token:NAME:cdrwa with the name "
+                      "that `whoami` shows for it. Nothing was sent");
     const auto parts = wire::split_acl_word(word);
     if (!parts) {
         throw Failure(kUsage, fmt::format("'{}' is not an ACL; expected scheme:id:cdrwa, such as world:anyone:r", word),

@@ -66,6 +66,12 @@ constexpr std::array kExplanations{
         Errc::kAuthFailed, kNotAllowed,
         "the server rejected the credentials of --auth or addauth; they begin with a scheme, as in digest:bob:secret",
         "KeeperErrorCode = AuthFailed for {}"},
+    Explanation{Errc::kTokenUnknown, kNotAllowed,
+                "the token is unknown; check that --token-file or ZABD_TOKEN has all of it, and one of this ensemble"},
+    Explanation{Errc::kTokenExpired, kCredentialEnded, "the token has expired; ask an operator for a new one"},
+    Explanation{Errc::kTokenRevoked, kCredentialEnded, "the token has been revoked; ask an operator for a new one"},
+    Explanation{Errc::kCertificateRevoked, kCredentialEnded,
+                "the certificate has been revoked; ask an operator for a new one"},
     Explanation{Errc::kRequestTooLarge, kFailed,
                 "the request for {} exceeds zabctl's size limit; if the server allows more, set its jute.maxbuffer in "
                 "zabctl.conf too"},

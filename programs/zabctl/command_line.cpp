@@ -15,6 +15,8 @@ namespace zabd::zabctl {
 namespace {
 
 constexpr const char* kConfigVariable = "ZABCTL_CONFIG";
+constexpr const char* kBundleVariable = "ZABD_BUNDLE";
+constexpr const char* kTokenFileVariable = "ZABD_TOKEN_FILE";
 constexpr const char* kAbout =
     "Command line and interactive shell for zabd and Apache ZooKeeper. Without a command, starts the shell.";
 
@@ -120,9 +122,15 @@ void CommandLine::declare_settings() {
     app_.add_option("--auth", identity_words_,
                     "Authenticate with scheme:credentials, such as digest:bob:secret; can be repeated")
         ->allow_extra_args(false);
-    app_.add_option("--config", config_file_,
-                    "Configuration file, which can also hold passwords (default: ~/.config/zabctl.conf)")
-        ->envname(kConfigVariable);
+    app_.add_option("--token-file", keys_["token-file"],
+                    "Authenticate with the token in this file (default: ZABD_TOKEN)")
+        ->envname(kTokenFileVariable);
+    app_.add_option(
+        "--bundle", source_.bundle,
+        "Directory that zabd init has written for an application, in place of --config (default: ZABD_BUNDLE)");
+    app_.add_option(
+        "--config", source_.config_file,
+        "Configuration file, which can also hold passwords (default: ZABCTL_CONFIG, or ~/.config/zabctl.conf)");
     app_.add_option("--tls-ca", keys_["tls-ca"], "Use TLS, and trust the CA certificates in this file");
     app_.add_option("--tls-cert", keys_["tls-cert"], "Use mutual TLS (mTLS) with the client certificate in this file");
     app_.add_option("--tls-key", keys_["tls-key"], "File with the private key, if --tls-cert does not contain it");
@@ -209,14 +217,30 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
 void CommandLine::add_stored_settings() {
     if (app_.count("--server") == 0) require_value_in(kServerVariable);
     if (app_.count("--server") > 1 && !settings_.zkcli) require_one_chroot(app_.get_option("--server")->results());
-    if (app_.count("--config") == 0) require_value_in(kConfigVariable);
+    if (app_.count("--token-file") == 0) require_value_in(kTokenFileVariable);
+    complete_source();
     if (kerberos_) keys_["kerberos"] = "true";
-    const auto stored = stored_settings(config_file_, keys_);
+    const auto stored = stored_settings(source_, keys_);
     if (app_.count("--server") == 0) settings_.server = stored.server;
     settings_.identities = stored.identities;
     settings_.tls = stored.tls;
     settings_.sasl = stored.sasl;
+    settings_.token = stored.token;
     settings_.request_bytes_max = stored.request_bytes_max;
+}
+
+/// Either option overrides both variables.
+void CommandLine::complete_source() {
+    const bool has_option = !source_.config_file.empty() || !source_.bundle.empty();
+    const auto value_of = [](const char* variable) {
+        require_value_in(variable);
+        const char* value = std::getenv(variable);
+        return value == nullptr ? "" : value;
+    };
+    if (!has_option) source_ = {value_of(kConfigVariable), value_of(kBundleVariable)};
+    if (!source_.config_file.empty() && !source_.bundle.empty())
+        throw Failure(kUsage, has_option ? "give either --bundle or --config"
+                                         : fmt::format("set either {} or {}", kBundleVariable, kConfigVariable));
 }
 
 CLI::App* CommandLine::find(std::string_view name) {

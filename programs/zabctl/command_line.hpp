@@ -47,6 +47,7 @@ private:
     void declare_settings();
     [[nodiscard]] std::optional<ZkCliCall> zkcli_call(const std::vector<std::string>& typed) const;
     void add_stored_settings();
+    void complete_source();
     void declare_commands(Place place);
     [[nodiscard]] Failure unknown_command(const std::vector<std::string>& words, std::size_t at);
     [[nodiscard]] Failure usage_failure(const CLI::ParseError& error);
@@ -56,7 +57,7 @@ private:
     enum class Stage : std::uint8_t { kWords, kSettings, kDone } stage_ = Stage::kWords;  // of parse()
     Settings settings_;
     std::vector<std::string> identity_words_;
-    std::string config_file_;
+    SettingsSource source_;
     std::map<std::string, std::string> keys_;  // flags that are also keys of that file
     bool kerberos_ = false;
     std::int64_t timeout_ms_;

@@ -1,5 +1,6 @@
 #include "programs/zabctl/context.hpp"
 
+#include "base/host_port.hpp"
 #include "client/as_value.hpp"
 #include "client/background.hpp"
 #include "client/four_letter_word.hpp"
@@ -9,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -44,14 +46,34 @@ asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
     co_return Failure(kCannotConnect, text + fmt::format(". Set the servers with --server or {}", kServerVariable));
 }
 
-/// Only the client itself knows which check of TLS or SASL has failed.
+/// Only the client itself knows which check of TLS, SASL or the token has failed.
 asio::awaitable<void> connected_securely(client::Client& client, client::Millis timeout) {
     try {
         co_await client.connected(timeout);
     } catch (const boost::system::system_error& error) {
         if (error.code() == asio::error::operation_aborted) throw;
-        throw Failure(error.code() == client::Errc::kAuthFailed ? kNotAllowed : kCannotConnect, error.what());
+        if (error.code() == client::Errc::kAuthFailed) throw Failure(kNotAllowed, error.what());
+        throw client::is_auth_failure(error.code()) ? failure_of(error.code(), "")
+                                                    : Failure(kCannotConnect, error.what());
     }
+}
+
+/// A variable outlives the call for which it was set. So its token is presented only where that can do no harm.
+void add_token(client::Options& options, const Token& token) {
+    std::error_code ignored;
+    if (std::filesystem::is_regular_file(token.file, ignored)) {
+        options.token_file = token.file;
+    } else {  // a pipe cannot be read again
+        options.token = token.text;
+    }
+    options.token_required = !token.file.empty();
+}
+
+void warn_of_withheld_token(const client::Options& options, const std::string& server, const Output& output) {
+    if (options.token_required || options.tls) return;
+    if (std::ranges::all_of(parse_server(server).hosts, is_loopback, &client::Host::name)) return;
+    output.warning(
+        fmt::format("{} is not sent to another machine without TLS; use --tls-ca, or --token-file", kTokenVariable));
 }
 
 }  // namespace
@@ -79,7 +101,9 @@ asio::awaitable<client::Client*> Context::root_client() {
 }
 
 asio::awaitable<client::Client*> Context::ready(client::Client& client, bool& identities_sent) {
-    if (settings.sasl || client_options().tls) co_await connected_securely(client, settings.timeout);
+    const auto options = client_options();
+    if (options.sasl || options.tls || (settings.token && !settings.token->file.empty()))
+        co_await connected_securely(client, settings.timeout);
     const auto [error] = co_await client.connected(settings.timeout, kAsValue);
     if (error == client::Errc::kOperationTimeout || error == client::Errc::kNotSent) {
         auto failure = co_await explain(settings.server, settings.timeout);
@@ -87,6 +111,7 @@ asio::awaitable<client::Client*> Context::ready(client::Client& client, bool& id
     }
     if (error) throw failure_of(error, settings.server);
     if (!std::exchange(identities_sent, true)) {
+        warn_of_withheld_token(options, settings.server, output);
         std::vector<asio::awaitable<void>> adding;
         adding.reserve(settings.identities.size());
         for (const auto& identity : settings.identities)
@@ -141,6 +166,7 @@ client::Options Context::client_options() const {
     options.tls = settings.tls;
     if (!options.tls && parse_server(settings.server).tls) options.tls.emplace();
     options.sasl = settings.sasl;
+    if (settings.token && settings.token->is_identity()) add_token(options, *settings.token);
     options.prefer_near = true;
     return options;
 }

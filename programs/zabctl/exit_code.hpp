@@ -21,6 +21,7 @@ enum ExitCode : int {
     kDrift = 11,
     kPositionTooOld = 12,
     kOtherHistory = 13,
+    kCredentialEnded = 14,
     kCannotRun = 126,
     kInterrupted = 130,
 };
@@ -45,6 +46,7 @@ inline constexpr std::array kExitCodes{
     ExitCodeMeaning{kDrift, "apply --dry-run: the subtree differs from the directory"},
     ExitCodeMeaning{kPositionTooOld, "watch: the position is older than the server's log"},
     ExitCodeMeaning{kOtherHistory, "watch: the position is from before a restore, or of another ensemble"},
+    ExitCodeMeaning{kCredentialEnded, "the token has expired, or the token or the certificate has been revoked"},
     ExitCodeMeaning{kCannotRun, "lock, elect, register, watch: the command could not be started"},
     ExitCodeMeaning{kInterrupted, "interrupted by Ctrl-C or SIGTERM"},
 };

@@ -13,9 +13,11 @@
 #include "programs/zabctl/command_failure.hpp"
 #include "programs/zabctl/context.hpp"
 #include "storage/layout.hpp"
+#include "wire/auth_refusals.hpp"
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/asio/ip/udp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -117,12 +119,13 @@ std::string local_token(const HttpEndpoint& endpoint, const TokenAnnouncement& a
 
 /// The value of the header Authorization. Empty: there are no credentials.
 std::string authorization_for(const HttpEndpoint& endpoint, const std::optional<TokenAnnouncement>& announced) {
-    const char* token = std::getenv(kTokenVariable);
+    const auto& token = endpoint.token;
     const char* user = std::getenv(kUserVariable);
-    const bool given = (token != nullptr && *token != '\0') || user != nullptr;
-    if (const auto local = announced ? local_token(endpoint, *announced, given) : ""; !local.empty())
+    const bool given = (token && !token->text.empty()) || user != nullptr;
+    const bool may_be_local = announced && !(token && token->is_identity());
+    if (const auto local = may_be_local ? local_token(endpoint, *announced, given) : ""; !local.empty())
         return "Bearer " + local;
-    if (token != nullptr) return "Bearer " + std::string(token, std::strcspn(token, "\r\n"));
+    if (token) return "Bearer " + token->text;
     return user != nullptr ? "Basic " + base64_of(user) : "";
 }
 
@@ -244,10 +247,15 @@ Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::str
     const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
                                                                             : fmt::format("status {}", status);
     if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    for (const auto ended : {wire::kTokenExpired, wire::kTokenRevoked, wire::kCertificateRevoked})
+        if (reason.contains(ended)) return http_failure(kCredentialEnded, endpoint, reason);
     if (endpoint.for_teams) return http_failure(kNotAllowed, endpoint, reason);
     if (const Json::json_pointer code("/error/code"); body.contains(code) && body[code] == "NoAuth")
         return http_failure(kNotAllowed, endpoint, reason + "; no token overrides an ACL");
-    const auto* advice = std::getenv(kTokenVariable) ? "needs another token: check" : "needs a token: set";
+    if (endpoint.token && !endpoint.token->file.empty())
+        return http_failure(kNotAllowed, endpoint,
+                            fmt::format("needs another token than that in {} ({})", endpoint.token->file, reason));
+    const auto* advice = endpoint.token ? "needs another token: check" : "needs a token: set";
     return http_failure(kNotAllowed, endpoint,
                         fmt::format("{} the environment variable {} ({})", advice, kTokenVariable, reason));
 }
@@ -260,7 +268,8 @@ HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
     if (tls || given.starts_with("http://")) given.erase(0, given.find("//") + 2);
     const auto host = given.substr(0, given.find('/'));
     HttpEndpoint endpoint{.host = parse_server(host.empty() ? settings.server : host).hosts.front(),
-                          .timeout = settings.timeout};
+                          .timeout = settings.timeout,
+                          .token = settings.token};
     if (const auto path = trimmed(std::string_view(given).substr(host.size()), "/"); !path.empty())
         endpoint.prefix = '/' + std::string(path);
     const std::uint16_t proxy_port = tls ? 443 : 80;
@@ -298,7 +307,7 @@ std::optional<std::uint16_t> team_port_in(const Context& context, const client::
                                           const std::string& answer) {
     const auto& tls = context.settings.tls;
     const bool has_others =
-        std::getenv(kTokenVariable) || std::getenv(kUserVariable) || !context.settings.identities.empty();
+        context.settings.token || std::getenv(kUserVariable) || !context.settings.identities.empty();
     if (!tls || tls->certificate.empty() || has_others) return std::nullopt;
     auto fields = client::fields_of(answer, ": ");
     if (fields["Client certificates"] == "true" && (fields["Loopback only"] != "true" || is_loopback(server.name)))
@@ -321,12 +330,39 @@ HttpEndpoint advertised_endpoint(const Context& context, const client::Host& ser
                                   text_of(server)));
     }
     const auto port = parse_number<std::uint16_t>(fields["Port"]).value_or(kHttpPort);
-    HttpEndpoint endpoint{
-        .host = {server.name, port, server.address}, .timeout = context.settings.timeout, .client_port = server.port};
+    HttpEndpoint endpoint{.host = {server.name, port, server.address},
+                          .timeout = context.settings.timeout,
+                          .client_port = server.port,
+                          .token = context.settings.token};
     const auto tls = context.client_options().tls;
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";
     return endpoint;
+}
+
+/// If the endpoint in the answer listens only on loopback, as after `zabd init`, and the server runs on this machine:
+/// that server at the loopback address.
+asio::awaitable<std::optional<client::Host>> on_own_loopback(const Context& context, client::Host server,
+                                                             std::string answer) {
+    const std::string loopback = "127.0.0.1";
+    auto fields = client::fields_of(answer, ": ");
+    const auto port = parse_number<std::uint16_t>(fields["Port"]);
+    if (!port || fields["Loopback only"] != "true" || is_loopback(server.name) ||
+        team_port_in(context, server, answer) ||
+        !announcement_at({.host = {loopback, *port}, .timeout = context.settings.timeout}, loopback))
+        co_return std::nullopt;
+    auto lookup = client::resolve(server, [] { return false; }, context.settings.timeout);
+    const auto found = co_await std::move(lookup);
+    const auto is_own = [&](const asio::ip::tcp::endpoint& place) {
+        boost::system::error_code error;
+        asio::ip::udp::socket probe(context.executor());
+        probe.connect({place.address(), place.port()}, error);  // sends nothing, but chooses our own address
+        return !error && (place.address().is_loopback() || probe.local_endpoint(error).address() == place.address());
+    };
+    if (std::ranges::none_of(found.endpoints, is_own)) co_return std::nullopt;
+    server.address = loopback;
+    if (!fields["Protocols"].contains("https")) server.name = loopback;  // which the endpoint accepts as Host
+    co_return server;
 }
 
 /// Why another server would be a better choice, by this one's answer to admn. Empty: none would.
@@ -334,7 +370,8 @@ std::string_view drawback_of(const Context& context, const client::Host& server,
                              const std::optional<std::string>& answer) {
     if (!answer) return "does not answer";
     auto fields = client::fields_of(*answer, ": ");
-    const bool is_open = fields.contains("Port") && (fields["Loopback only"] != "true" || is_loopback(server.name));
+    const bool is_open = fields.contains("Port") &&
+                         (fields["Loopback only"] != "true" || is_loopback(server.name) || is_loopback(server.address));
     if (!is_open && !team_port_in(context, server, *answer)) return "offers no HTTP endpoint";
     return fields["Serving"] == "false" ? "does not serve" : "";
 }
@@ -346,13 +383,14 @@ asio::awaitable<std::optional<HttpEndpoint>> first_healthy_endpoint(const Contex
     std::string_view first_drawback;
     for (const auto& server : servers) {
         const auto answer = co_await ask_admn(context, server, timeout);
-        const auto drawback = drawback_of(context, server, answer);
+        const auto local = co_await on_own_loopback(context, server, answer.value_or(""));
+        const auto drawback = drawback_of(context, local.value_or(server), answer);
         if (first_drawback.empty()) first_drawback = drawback;
         if (!drawback.empty()) continue;
-        if (!first_drawback.empty())
+        if (!first_drawback.empty() && !local)
             context.output.message(
                 fmt::format("zabctl: {} {}; asking {}", text_of(servers.front()), first_drawback, text_of(server)));
-        co_return advertised_endpoint(context, server, *answer);
+        co_return advertised_endpoint(context, local.value_or(server), *answer);
     }
     co_return std::nullopt;
 }
@@ -421,7 +459,8 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given,
         if (server != servers.front())
             context.output.message(
                 fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
-        co_return advertised_endpoint(context, server, *answer);
+        const auto local = co_await on_own_loopback(context, server, *answer);
+        co_return advertised_endpoint(context, local.value_or(server), *answer);
     }
     // Never guess a port: another server may have it, and a host that has failed TLS verification must not get the token.
     throw Failure(kCannotConnect,

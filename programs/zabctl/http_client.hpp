@@ -1,8 +1,8 @@
 // The client for the HTTP endpoint of a zabd server (docs/admin.md). It finds the endpoint from --http, or with the
 // four-letter word `admn` on the client port.
 //
-// - The client authenticates with the first of these: the token in kTokenVariable, the user in kUserVariable, the
-//   operator token of a server on this machine. The latter comes first if that server has no configuration file.
+// - The client authenticates with the first of these: the token of the settings, the user in kUserVariable, the operator
+//   token of a server on this machine. If that server has no configuration file, only Token::is_identity() precedes it.
 // - A client that has nothing but a certificate uses the teams' port, if the server has one.
 // - https:// uses the CAs and the client certificate of the settings.
 //
@@ -21,7 +21,6 @@
 
 namespace zabd::zabctl {
 
-inline constexpr const char* kTokenVariable = "ZABD_TOKEN";
 inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
 
 struct HttpEndpoint {
@@ -36,6 +35,7 @@ struct HttpEndpoint {
     std::string json_body{};                     // empty: the request has none
     /// Gets the status and body of an error response first, and may throw its own exception.
     std::function<void(unsigned, const std::string&)> on_refusal{};
+    std::optional<Token> token{};
 };
 
 /// The server has answered with 503, as without a quorum.

@@ -1,3 +1,4 @@
+#include "base/token_text.hpp"
 #include "programs/zabctl/command_line.hpp"
 #include "programs/zabctl/event_loop.hpp"
 #include "programs/zabctl/job/job_signals.hpp"
@@ -32,7 +33,7 @@ int print_completions(const std::vector<std::string>& words) {
 void hide_credentials(const std::vector<std::string>& words, char** arguments) {
     for (std::size_t i = 0; i < words.size() && words[i] != "--"; ++i) {
         const bool secret = words[i].starts_with("--auth=") || (i >= 1 && words[i - 1] == "--auth") ||
-                            (i >= 2 && words[i - 2] == "addauth");
+                            (i >= 2 && words[i - 2] == "addauth") || has_token(words[i]);
         if (secret) std::fill_n(arguments[i], words[i].size(), '*');
     }
 }

@@ -1,5 +1,7 @@
 #include "programs/zabctl/output.hpp"
 
+#include "base/token_text.hpp"
+
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -51,7 +53,8 @@ void Output::raw(std::string_view bytes) const {
 }
 
 void Output::message(std::string_view text) const {
-    const auto line = fmt::format("{}\n", messages_to_terminal() ? line_for_terminal(text) : text);
+    const auto shown = without_tokens(text);
+    const auto line = fmt::format("{}\n", messages_to_terminal() ? line_for_terminal(shown) : shown);
     std::fwrite(line.data(), 1, line.size(), stderr);  // fmt::print would throw if nobody reads
 }
 
@@ -59,7 +62,8 @@ void Output::warning(std::string_view text) const { message(fmt::format("{}warni
 
 int Output::failure(const Failure& failure) const {
     if (zkcli_ && (call_ || failure.zkcli() != nullptr)) {
-        const auto [text, code, to_stdout] = call_ ? call_->translate(failure) : *failure.zkcli();
+        const auto [words, code, to_stdout] = call_ ? call_->translate(failure) : *failure.zkcli();
+        const auto text = without_tokens(words);
         if (to_stdout) show({}, text);
         if (!to_stdout) std::fprintf(stderr, "%s\n", (messages_to_terminal() ? for_terminal(text) : text).c_str());
         return code;

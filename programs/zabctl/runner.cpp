@@ -27,6 +27,7 @@ asio::awaitable<void> print_first_event(Context& context) {
         context.output.show(json_of(*event), text_of(*event));
         co_return;
     }
+    if (context.state() == client::State::kAuthFailed) co_await context.client();  // throws the reason
     throw Failure(kCannotConnect, "the session was lost before the watch triggered");
 }
 

@@ -5,9 +5,12 @@
 #include "base/suggestions.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
+#include "client/bundle.hpp"
+#include "client/token_source.hpp"
 #include "net/sasl/jaas.hpp"
 #include "programs/zabctl/command_failure.hpp"
 #include "programs/zabctl/output.hpp"
+#include "znode/credential.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -22,9 +25,9 @@
 namespace zabd::zabctl {
 namespace {
 
-const std::vector<std::string> kOwnKeys{"server",        "auth",         "tls-ca",          "tls-cert",
-                                        "tls-key",       "tls-password", "tls-server-name", "sasl-user",
-                                        "sasl-password", "kerberos",     "keytab",          "server-principal"};
+const std::vector<std::string> kOwnKeys{
+    "server",    "auth",          "tls-ca",   "tls-cert", "tls-key",          "tls-password", "tls-server-name",
+    "sasl-user", "sasl-password", "kerberos", "keytab",   "server-principal", "token-file"};
 
 std::string variable(const char* name) {
     const char* value = std::getenv(name);
@@ -91,10 +94,27 @@ public:
             if (value.empty() && !may_be_empty)
                 throw Failure(kUsage,
                               fmt::format("{}:{}: {} is empty; give it a value, or remove the line", file, line, key));
-            const bool is_path = key == "tls-ca" || key == "tls-cert" || key == "tls-key" || key == "keytab";
+            const bool is_path =
+                key == "tls-ca" || key == "tls-cert" || key == "tls-key" || key == "keytab" || key == "token-file";
             values_[key] = is_path ? found_from(file, value) : value;
         }
         warn_of_escapes(*text, file);
+    }
+
+    void add_bundle(const std::string& directory) {
+        try {
+            const auto [servers, options] = client::read_bundle(directory);
+            const auto& tls = options.tls.value();
+            values_.insert({{"server", servers},
+                            {"tls-ca", tls.ca},
+                            {"tls-cert", tls.certificate},
+                            {"tls-key", tls.key},
+                            {"tls-password", tls.password},
+                            {"tls-server-name", tls.server_name},
+                            {"token-file", options.token_file.value_or("")}});
+        } catch (const client::Failure& failure) {
+            throw Failure(kUsage, failure.what());
+        }
     }
 
     [[nodiscard]] std::string get(const std::string& key, const std::string& otherwise = {}) const {
@@ -174,6 +194,18 @@ std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
     return login;
 }
 
+std::optional<Token> token_of(const StoredKeys& keys) {
+    if (const auto file = keys.get("token-file"); !file.empty()) {
+        const auto token = client::read_token(file);
+        if (!token) throw Failure(kUsage, token.error().where);
+        return Token{*token, file};
+    }
+    if (std::getenv(kTokenVariable) == nullptr) return std::nullopt;
+    const auto text = variable(kTokenVariable);
+    auto lines = without_byte_order_mark(text);
+    return Token{std::string(trimmed(take_until("\r\n", lines)))};
+}
+
 /// 0 if it is not set.
 std::size_t jute_maxbuffer_of(const StoredKeys& keys) {
     const auto text = keys.get("jute.maxbuffer", "0");
@@ -183,6 +215,8 @@ std::size_t jute_maxbuffer_of(const StoredKeys& keys) {
 }
 
 }  // namespace
+
+bool Token::is_identity() const { return !file.empty() || znode::looks_issued(text); }
 
 AuthArguments parse_identity(const std::string& word) {
     const auto colon = word.find(':');
@@ -205,11 +239,16 @@ void require_complete(const Settings& settings) {
         throw Failure(kUsage, printable(settings.server) + ": the chroot is cut off; complete it, or remove the slash");
 }
 
-Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {
+Settings stored_settings(const SettingsSource& source, const std::map<std::string, std::string>& given) {
     StoredKeys keys;
     keys.add_flags(variable("CLIENT_JVMFLAGS"));
-    if (!file.empty()) keys.add_file(file);
-    if (file.empty() && ::access(default_config_file().c_str(), F_OK) == 0) keys.add_file(default_config_file());
+    if (!source.bundle.empty()) {
+        keys.add_bundle(source.bundle);
+    } else if (!source.config_file.empty()) {
+        keys.add_file(source.config_file);
+    } else if (::access(default_config_file().c_str(), F_OK) == 0) {
+        keys.add_file(default_config_file());
+    }
     for (const auto& [key, value] : given)
         if (!value.empty()) keys.add(key, value);
     if (const auto kerberos = keys.get("java.security.krb5.conf"); !kerberos.empty())
@@ -219,6 +258,7 @@ Settings stored_settings(const std::string& file, const std::map<std::string, st
     if (const auto auth = keys.get("auth"); !auth.empty()) settings.identities.push_back(parse_identity(auth));
     settings.tls = tls_of(keys);
     settings.sasl = sasl_of(keys);
+    settings.token = token_of(keys);
     settings.request_bytes_max = std::max(settings.request_bytes_max, jute_maxbuffer_of(keys));
     return settings;
 }

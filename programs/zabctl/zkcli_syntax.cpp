@@ -16,9 +16,9 @@ namespace {
 
 using WordList = std::vector<std::string>;
 
-constexpr std::array<std::string_view, 9> kSettingsWithValue{"--server",   "--timeout", "--session-timeout",
-                                                             "--auth",     "--config",  "--tls-ca",
-                                                             "--tls-cert", "--tls-key", "--tls-server-name"};
+constexpr std::array<std::string_view, 11> kSettingsWithValue{
+    "--server",   "--timeout", "--session-timeout", "--auth",       "--config", "--tls-ca",
+    "--tls-cert", "--tls-key", "--tls-server-name", "--token-file", "--bundle"};
 
 // Settings of zkCli.sh and ours. Its -timeout is the session timeout in ms. An empty text drops the setting.
 const std::map<std::string_view, std::string_view> kZkCliSettings{{"-server", "--server"},

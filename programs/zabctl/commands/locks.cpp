@@ -71,6 +71,13 @@ asio::awaitable<void> renew_until_lost(Job& job, const client::Client& client, c
     }
 }
 
+/// ": the token has been revoked", or the like. Empty unless a server has refused the credentials.
+asio::awaitable<std::string> cause_of_loss(const client::Client& client) {
+    if (client.state() != client::State::kAuthFailed) co_return "";
+    const auto [error] = co_await client.connected({}, recipes::as_value);
+    co_return ": " + error.message();
+}
+
 /// Runs the job while the grant is held.
 asio::awaitable<JobReport> run_under(const client::Client& client, const Grant& grant, const JobRunner& runner,
                                      const Context& context) {
@@ -88,7 +95,8 @@ asio::awaitable<JobReport> run_under(const client::Client& client, const Grant& 
         revoked = first.index() == 1;
         if (!revoked) co_return;
         job.revoke();
-        output.message("zabctl: the lock is lost; sending SIGTERM to the command");
+        const auto cause = co_await cause_of_loss(client);
+        output.message(fmt::format("zabctl: the lock is lost{}; sending SIGTERM to the command", cause));
     };
     const auto report = co_await runner.run(context, lease_of(client), attend);
     if (report.lost && !revoked)

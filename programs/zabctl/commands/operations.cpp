@@ -26,7 +26,7 @@ Failure failure_of_child(const boost::system::error_code& error, const std::stri
 }
 
 bool reads_as_acl(std::string_view text) {
-    constexpr std::array<std::string_view, 6> kSchemes{"world", "auth", "digest", "ip", "sasl", "x509"};
+    constexpr std::array<std::string_view, 7> kSchemes{"world", "auth", "digest", "ip", "sasl", "x509", "token"};
     const auto word = wire::split_acl_word(text);
     return word && std::ranges::count(kSchemes, word->id.scheme) != 0 &&
            wire::parse_permissions(word->letters).value_or(0) != 0;

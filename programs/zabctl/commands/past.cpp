@@ -1,6 +1,7 @@
 // `history` lists the changes of a subtree, `at` shows it at an earlier point in time, and `undo` restores that
 // (docs/backup.md). Paths include the chroot.
 #include "base/text.hpp"
+#include "base/token_text.hpp"
 #include "ops/past/changelog.hpp"
 #include "ops/past/undo.hpp"
 #include "programs/zabctl/command.hpp"
@@ -265,8 +266,9 @@ class ShowHistory : public Command {
         auto values = Json::array();
         std::string text;
         for (auto i = lines.size() - std::min(lines.size(), kShown); i < lines.size(); ++i) {
-            values.push_back({{"number", i}, {"line", lines[i]}});
-            text += fmt::format("{}{} - {}", text.empty() ? "" : "\n", i, lines[i]);
+            const auto line = without_tokens(lines[i]);
+            values.push_back({{"number", i}, {"line", line}});
+            text += fmt::format("{}{} - {}", text.empty() ? "" : "\n", i, line);
         }
         context.output.show(values, text);
     }

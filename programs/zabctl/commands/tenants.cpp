@@ -74,9 +74,10 @@ asio::awaitable<TenantRoute> route_for(Context& context, std::string given_http,
     if (hello.server.is_operator || needs == Needs::kOwnView) co_return direct;
 
     const auto& settings = context.settings;
-    const bool has_identity =
-        !settings.identities.empty() || settings.sasl || (settings.tls && !settings.tls->certificate.empty());
-    const bool has_login = std::getenv(kTokenVariable) != nullptr || std::getenv(kUserVariable) != nullptr;
+    const bool has_identity = !settings.identities.empty() || settings.sasl ||
+                              (settings.token && settings.token->is_identity()) ||
+                              (settings.tls && !settings.tls->certificate.empty());
+    const bool has_login = settings.token || std::getenv(kUserVariable) != nullptr;
     const std::string advertised;
     const std::string first_page = "/api/v1/tenants?limit=1";
     if (needs == Needs::kOperator && (has_login || !has_identity || !hello.server.has_super_user))

@@ -1,5 +1,6 @@
 #include "programs/zabctl/shell/shell.hpp"
 
+#include "base/token_text.hpp"
 #include "programs/zabctl/runner.hpp"
 #include "programs/zabctl/shell/line_source.hpp"
 #include "programs/zabctl/shell/shell_words.hpp"
@@ -54,7 +55,7 @@ void Shell::connect() {
 
 void Shell::run_line(const std::string& line) {
     // Do not write credentials to the history file.
-    const bool secret = line.starts_with(' ') || line.find("addauth") != std::string::npos;
+    const bool secret = line.starts_with(' ') || line.find("addauth") != std::string::npos || has_token(line);
     if (!secret) source_->remember(line);
     history_.push_back(line);
     const auto words = split_command(line);
