@@ -271,8 +271,8 @@ KeyOutcome check_force_sync(std::string_view value) {
 }
 
 KeyOutcome check_scheme(std::string_view value) {
-    if (value == "digest" || value == "ip" || value == "sasl" || value == "x509") return accepted();
-    return error("contains an unknown scheme: zabd supports only digest, ip, sasl and x509");
+    if (value == "digest" || value == "ip" || value == "sasl" || value == "token" || value == "x509") return accepted();
+    return error("contains an unknown scheme: zabd supports only digest, ip, sasl, token and x509");
 }
 
 KeyOutcome check_election(std::string_view value) {

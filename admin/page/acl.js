@@ -12,7 +12,7 @@ const PERMISSIONS = [
     ['w', 'write'],
     ['a', 'admin'],
 ];
-const SCHEMES = ['world', 'digest', 'ip', 'x509', 'auth', 'sasl'];
+const SCHEMES = ['world', 'digest', 'ip', 'x509', 'auth', 'sasl', 'token'];
 
 export function aclView(entries) {
     return h(

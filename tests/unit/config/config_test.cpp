@@ -236,8 +236,8 @@ TEST_CASE("what would be dangerous to ignore is an error", "[config]") {
          "zoo.cfg:3: zabd.firstTenants=a/b has a wrong name: 'a/b' is not a name for a tenant: use 1 to 64 letters, "
          "digits, '-' and '_'"},
         {"enforce.auth.schemes=key",
-         "zoo.cfg:3: enforce.auth.schemes=key contains an unknown scheme: zabd supports only digest, ip, sasl and "
-         "x509"},
+         "zoo.cfg:3: enforce.auth.schemes=key contains an unknown scheme: zabd supports only digest, ip, sasl, "
+         "token and x509"},
         {"quorum.auth.serverRequireSasl=true",
          "zoo.cfg:3: quorum.auth.serverRequireSasl needs quorum.auth.learnerRequireSasl=true"},
         {"dynamicConfigFile=/x", "zoo.cfg:3: /x: cannot be read: No such file or directory"},
