@@ -1,26 +1,35 @@
 #!/usr/bin/env bash
 # What lock.sh, leader.sh and service.sh share: a session of zabd, with curl alone. docs/http.md explains the requests.
 #
-# ZABD_URLS    the members' HTTP endpoints, separated by blanks
-# ZABD_TOKEN   the token of an application or an operator
+# ZABD_BUNDLE  an application's directory from `zabd init`, with the members, the CA and a certificate
+# ZABD_TOKEN   without a bundle: the token of an application or an operator
+# ZABD_URLS    the members' HTTP endpoints, separated by blanks; default: port 2282 of the bundle's, or 127.0.0.1:8080
 # ZABD_LINGER  seconds for which processes may outlive the command, such as those of a process substitution; default 10
-read -ra members <<< "${ZABD_URLS:-http://127.0.0.1:8080}"
-: "${ZABD_TOKEN:?must be the token of an application or an operator}"
 member=0 secret='' attempts=20 granted=''
 # shellcheck source=examples/http/job.sh
 source "$(dirname "${BASH_SOURCE[0]}")/job.sh"
+# shellcheck source=examples/http/credentials.sh
+source "$(dirname "${BASH_SOURCE[0]}")/credentials.sh"
 
 # try SECONDS METHOD PATH [BODY]: one request. Sets asked, status and answer. If the member fails, turns to the next and
 # fails.
 try() {
     asked=$SECONDS
     # The headers come from a pipe, because every user of this machine can read a command line.
-    answer=$(curl --silent --path-as-is --max-time "$1" --request "$2" --data-raw "${4:-}" --write-out '%{http_code}' \
-        --header @<(printf '%s\n' "Authorization: Bearer $ZABD_TOKEN" "X-Zabd-Session: $secret" \
-            'X-Zabd-Request: 1' 'Content-Type: application/json') "${members[member]%/}/api/v1/$3") ||
-        answer="no member answers (curl's exit code $?)000"
+    answer=$(curl "${curl_options[@]}" --max-time "$1" --request "$2" --data-raw "${4:-}" --write-out '%{http_code}' \
+        --header @<(printf '%s\n' "$authorization" "X-Zabd-Session: $secret" \
+            'X-Zabd-Request: 1' 'Content-Type: application/json') "${members[member]%/}/api/v1/$3" 2>&1) ||
+        explain_curl $?
     status=${answer: -3} answer=${answer%???}
     member_served
+}
+
+# explain_curl EXIT_CODE: replaces the answer, of which only curl's own line may be shown.
+explain_curl() {
+    local pattern=$'curl: \\([0-9]+\\) ([^\n]*)' cause=''
+    [[ ! $answer =~ $pattern ]] || cause=": ${BASH_REMATCH[1]}"
+    answer="no member answers (curl's exit code $1)${cause}000"
+    [[ $cause != *'alert certificate revoked'* ]] || answer='the certificate has been revoked401'
 }
 
 member_served() {
