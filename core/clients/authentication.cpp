@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/super_password.hpp"
 
 #include <openssl/crypto.h>
 
@@ -73,7 +74,18 @@ void Authentication::review_identities(Client& client) const {
         if (one.scheme == "digest") return one.id == options.authentication.super_digest;
         return one.scheme == "sasl" && is_among(one.id, options.authentication.super_users);
     });
-    if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
+    if (super || !has_scheme(client, "super")) return;
+    if (client.presented) {
+        auto& tokens = client.presented->tokens;
+        const auto is_recorded = [&](const auto& one) {
+            return is_super_password(credentials_.check_token(one), false);
+        };
+        if (!options.authentication.super_digest.empty() && std::ranges::any_of(tokens, is_recorded)) return;
+        std::erase_if(tokens, [&](const auto& one) {  // the former password
+            return credentials_.check_token(one).verdict == znode::TokenCheck::Verdict::kUnknown;
+        });
+    }
+    std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
 }
 
 /// Closes without a reply, so that the client tries again later or elsewhere. AuthFailed would end it for good.
@@ -99,6 +111,11 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
                          znode::looks_issued(*token) && !core_.pipeline.standalone(), out);
     }
     if (packet->scheme == "digest" && packet->auth && options.authentication.digest_enabled) {
+        if (auto password = znode::fingerprint_of(*packet->auth);
+            credentials_.check_token(password).verdict > znode::TokenCheck::Verdict::kUnknown) {
+            client.login_xid = request.header.xid;
+            return add_token(client, std::move(password), false, out);  // refuses a former password of the super user
+        }
         if (!add_digest(client, *packet->auth)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     } else if (packet->scheme == "ensemble" && options.authentication.ensemble_names) {
         const auto expected = packet->auth.value_or("");
@@ -131,7 +148,7 @@ Authentication::Verdict Authentication::add_token(Client& client, std::string fi
         return Verdict::kKeep;
     }
     if (check.verdict != kValid) {
-        credentials_.refuse(client, client.login_xid, znode::text_of(check.verdict), out);
+        credentials_.refuse(client, client.login_xid, znode::text_of(check.verdict), check.verdict == kRevoked, out);
         audit_.refused(client, wire::OpCode::kAuth, {}, wire::ErrorCode::kAuthFailed, out);
         return Verdict::kClose;
     }
@@ -154,7 +171,12 @@ bool Authentication::add_digest(Client& client, std::string_view user_and_passwo
     auto id = znode::digest_identity(user_and_password, core_.options.authentication.digest_algorithm);
     if (super.starts_with(id.substr(0, id.find(':') + 1))) {
         if (!may_log_in(client)) return false;
-        if (equal_secrets(id, super)) {
+        const auto fingerprint = znode::fingerprint_of(user_and_password);
+        const auto check = credentials_.check_token(fingerprint);
+        const bool is_configured = equal_secrets(id, super);
+        if (znode::is_super_password(check, is_configured)) {
+            if (!is_configured && !credentials_.are_current()) return false;
+            credentials_.add_token(client, fingerprint, check);
             add_identity(client, {"super", ""});
         } else {
             login_limit_.failed(client.status.address, core_.now.monotonic);

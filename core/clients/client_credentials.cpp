@@ -30,7 +30,7 @@ void ClientCredentials::add_token(Client& client, std::string fingerprint, const
     client.only_reads = client.only_reads || check.role == znode::Role::kReader;
     auto& tokens = client.presentation().tokens;
     if (std::ranges::find(tokens, fingerprint) != tokens.end()) return;
-    count_connection(fingerprint, 1);
+    count_connection(client, fingerprint, 1);
     tokens.push_back(std::move(fingerprint));
 }
 
@@ -38,23 +38,24 @@ void ClientCredentials::add_certificate(Client& client, znode::PresentedCertific
     if (state().credentials.table().is_revoked(certificate))
         return shut_out(client, wire::kCertificateRevoked, true, out);
     note_use(certificate.key, {core_.now.wall, certificate.subject, certificate.expires});
-    if (!client.presentation().certificate) count_connection(certificate.key, 1);
+    if (!client.presentation().certificate) count_connection(client, certificate.key, 1);
     client.presentation().certificate = std::move(certificate);
 }
 
 void ClientCredentials::inherited(const Client& client) {
-    review_at_ = {};
+    doubt_all();
     if (!client.presented) return;
-    for (const auto& token : client.presented->tokens) count_connection(token, 1);
+    for (const auto& token : client.presented->tokens) count_connection(client, token, 1);
 }
 
 void ClientCredentials::closed(const Client& client) {
     if (!client.presented) return;
-    for (const auto& token : client.presented->tokens) count_connection(token, -1);
-    if (const auto& certificate = client.presented->certificate) count_connection(certificate->key, -1);
+    for (const auto& token : client.presented->tokens) count_connection(client, token, -1);
+    if (const auto& certificate = client.presented->certificate) count_connection(client, certificate->key, -1);
 }
 
-void ClientCredentials::count_connection(std::string_view fingerprint, int change) {
+void ClientCredentials::count_connection(const Client& client, std::string_view fingerprint, int change) {
+    if (client.is_local) return;  // HTTP reports its own uses
     if (!uses_.contains(fingerprint)) note_use(fingerprint, {});
     auto& use = uses_.find(fingerprint)->second;
     use.at = core_.now.wall;
@@ -78,11 +79,12 @@ bool ClientCredentials::admits(const Client& client, SessionId session) const {
     return session == SessionId::kNone || !state().credentials.has_end_mark(state().tree, session);
 }
 
-void ClientCredentials::refuse(Client& client, Xid xid, std::string_view why, Outputs& out) {
+void ClientCredentials::refuse(Client& client, Xid xid, std::string_view why, bool revoked, Outputs& out) {
     ++core_.status.auth_failures;
     out.items.emplace_back(Event{Event::Kind::kCredentialRefused, client.session, core_.zxid_applied(),
                                  "address=" + client.status.address + ": " + std::string(why)});
     if (!has_session(client)) return;
+    if (revoked) unmarked_.push_back(client.session);
     wire::ReplyWriter writer(out.bytes);
     wire::encode(writer.encoder(), why);
     replies_.send_reply(client, writer, {{xid, Zxid{}, wire::ErrorCode::kAuthFailed}, core_.now.monotonic, true}, out);
@@ -138,6 +140,8 @@ void ClientCredentials::review(Client& client, Outputs& out) {
     auto worst = kValid;
     for (const auto& token : tokens) {
         const auto check = check_token(token);
+        if (check.verdict == kUnknown && std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0)
+            continue;  // the configured password has no record until it is revoked
         worst = std::max(worst, check.verdict);
         review_at_ = std::min(review_at_, check.expires.value_or(kNoExpiry));
     }
@@ -146,9 +150,9 @@ void ClientCredentials::review(Client& client, Outputs& out) {
 
 /// Its waiting events are dropped, because they may show what has happened since.
 void ClientCredentials::shut_out(Client& client, std::string_view why, bool revoked, Outputs& out) {
-    refuse(client, kXidAuth, why, out);
-    if (revoked && has_session(client)) unmarked_.push_back(client.session);
-    client.presented.reset();
+    refuse(client, kXidAuth, why, revoked, out);
+    closed(client);
+    client.presented.reset();  // it needs no further review
     replies_.note_closed(client);
     out.items.emplace_back(CloseClient{client.id});
 }

@@ -53,9 +53,11 @@ public:
     [[nodiscard]] bool admits(const Client& client, SessionId session) const;
     /// If the client has a session, it gets AuthFailed with the reason as its body, which only our client reads. The caller
     /// closes the connection.
-    void refuse(Client& client, Xid xid, std::string_view why, Outputs& out);
+    void refuse(Client& client, Xid xid, std::string_view why, bool revoked, Outputs& out);
 
-    /// It comes from a hot restart. The next review looks at every connection.
+    /// The next review looks at every connection.
+    void doubt_all() { review_at_ = {}; }
+    /// It comes from a hot restart.
     void inherited(const Client& client);
     void closed(const Client& client);
     /// With each batch, and when the credentials or the whole state have changed.
@@ -74,7 +76,7 @@ private:
     /// True: the session needs no further review.
     [[nodiscard]] bool review_detached(SessionId session, const Presented& presented);
     void mark_ends(Outputs& out);
-    void count_connection(std::string_view fingerprint, int change);
+    void count_connection(const Client& client, std::string_view fingerprint, int change);
 
     CoreContext core_;
     const MemberRole& role_;

@@ -6,7 +6,7 @@ add_library(zabd_sim STATIC ${sources})
 target_link_libraries(zabd_sim PUBLIC zabd_server)
 zabd_group_files(zabd_sim)
 
-file(GLOB sources CONFIGURE_DEPENDS careless/*.cpp degraded/*.cpp mishandled/*.cpp tenants/*.cpp)
+file(GLOB sources CONFIGURE_DEPENDS careless/*.cpp credentials/*.cpp degraded/*.cpp mishandled/*.cpp tenants/*.cpp)
 add_library(zabd_sim_worlds STATIC ${sources})
 target_link_libraries(zabd_sim_worlds PUBLIC zabd_sim)
 zabd_group_files(zabd_sim_worlds)
@@ -85,6 +85,8 @@ zabd_sim_test(mishandled-full sim-full zabd-sim --mishandled --from 101 --seeds 
 zabd_sim_test(mishandled-long sim-long zabd-sim --mishandled --from 401 --seeds 5000 --report)
 zabd_sim_test(tenants sim zabd-sim --tenants --seeds 40)
 zabd_sim_test(tenants-long sim-long zabd-sim --tenants --from 41 --seeds 2000)
+zabd_sim_test(credentials sim zabd-sim --credentials --seeds 40)
+zabd_sim_test(credentials-long sim-long zabd-sim --credentials --from 41 --seeds 2000)
 zabd_sim_test(careless sim zabd-sim --careless --seeds 60)
 # A promoted site elects a leader, which waits for a voter that was never stopped. Its status must name a remedy.
 zabd_sim_test(careless-forgotten-voter sim zabd-sim --careless --seed 1798939631663271)

@@ -1,6 +1,7 @@
 // zabd-sim: runs the simulator on one seed or on many.
 #include "tests/sim/administrator.hpp"
 #include "tests/sim/careless/world.hpp"
+#include "tests/sim/credentials/world.hpp"
 #include "tests/sim/degraded/cases.hpp"
 #include "tests/sim/degraded/world.hpp"
 #include "tests/sim/mishandled/world.hpp"
@@ -195,7 +196,7 @@ struct Sweep {
     double minutes = 0;
     bool fresh = false, keeps_going = false;
     bool prints_report = false, prints_hashes = false, wants_floors = false;
-    bool restores = false, degrades = false, mishandles = false, slips = false, shares = false;
+    bool restores = false, degrades = false, mishandles = false, slips = false, shares = false, revokes = false;
     std::string case_name;
 };
 
@@ -246,6 +247,10 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
                  "an operator changes tenants and downgrades a member, amid owners and neighbours")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--changes", "--careless", "--no-faults", "--floors");
+    app.add_flag("--credentials", sweep.revokes,
+                 "an operator issues and revokes the tokens of clients that never give up")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
+                   "--changes", "--careless", "--tenants", "--no-faults", "--floors");
     app.add_flag("--queues", sweep.options.queues, "the clients contend for locks and leases, and wait in the servers");
     app.add_flag("--local-clients", sweep.options.local_clients, "the clients connect as HTTP callers do");
     app.add_flag("--racing-reads", sweep.options.racing_reads,
@@ -280,6 +285,8 @@ int run_one(const Sweep& sweep, Totals& totals) {
     if (sweep.mishandles)
         return run_own_world<mishandled::World>("--mishandled", sweep.options, sweep.prints_hashes, totals);
     if (sweep.shares) return run_own_world<tenants::World>("--tenants", sweep.options, sweep.prints_hashes, totals);
+    if (sweep.revokes)
+        return run_own_world<credentials::World>("--credentials", sweep.options, sweep.prints_hashes, totals);
     if (sweep.slips) return run_own_world<careless::World>("--careless", sweep.options, sweep.prints_hashes, totals);
     return run(sweep.options, sweep.restores, sweep.prints_hashes, totals);
 }

@@ -2,7 +2,6 @@
 
 #include "storage/format_file.hpp"
 #include "tests/sim/client_protocol.hpp"
-#include "tests/sim/partitions.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -12,9 +11,6 @@
 namespace zabd::sim::tenants {
 namespace {
 
-constexpr Duration kRound = milliseconds(50);
-
-bool is_serving(const Server& server) { return server.up() && server.status().serving; }
 bool is_old(const Server& server) { return !server.options().zab.enforces_tenants; }
 std::size_t tenants_at(const Server& server) { return server.core().inspect().tenants().size(); }
 
@@ -30,46 +26,22 @@ std::string creation(std::string_view path, std::string_view data) {
 
 }  // namespace
 
-World::World(std::uint64_t seed, Planted planted, bool trace) : stage_(seed, planted, trace) {
-    history_.may_fork = true;  // the oracles' model knows no identities
-    kills_founder_ = founds_ && stage_.random.per_mille(700);
-    make_servers();
-}
-
-void World::make_servers() {
-    auto& random = stage_.random;
-    std::set<ServerId> ids;
-    ServerOptions options;
-    for (auto n = random.per_mille(750) ? 3 : 5; n > 0; --n) ids.insert(static_cast<ServerId>(n));
-    for (const auto id : ids)
-        options.core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
-    options.core.zab.config_text += "version=0";
-    options.core.zab.tick = Millis(500);
-    options.core.zab.membership = zab::Membership(ids);
-    options.core.zab.window_bytes_max = random.coin() ? 500 : 1 << 20;
-    options.core.authentication.super_digest = kOperator->digest;
-    if (founds_) options.core.first_tenants.assign(std::begin(kTenants), std::end(kTenants));
-    options.store.member = true;
-    options.store.checkpoint.transactions = random.coin() ? 10 : 1000;
-    options.sync_max = milliseconds(random.coin() ? 2 : 50);
-    for (const auto id : ids) {
-        options.core.zab.self = id;
-        for (auto& byte : options.store.secret) byte = static_cast<unsigned char>(random.next());
-        auto& server = *servers_.emplace_back(
-            std::make_unique<Server>(stage_, options, static_cast<Network&>(*this), mesh_, history_, no_checkers_));
-        server.on_death = [&server](bool) { violated("I-STOP", "a server stops: " + server.reason().where); };
-        server.on_append = [this, &server](Zxid zxid, const Bytes& txn) {
+World::World(std::uint64_t seed, Planted planted, bool trace) : CalledEnsemble(seed, planted, trace) {
+    kills_founder_ = founds_ && stage().random.per_mille(700);
+    make_servers({std::begin(kTenants), founds_ ? std::end(kTenants) : std::begin(kTenants)});
+    for (const auto& one : servers()) {
+        one->on_append = [this, &server = *one](Zxid zxid, const Bytes& txn) {
             judge_.on_append(server, zxid, txn);
             if (!std::exchange(kills_founder_, false)) return;
-            stage_.queue.after(stage_.random.mostly_short(Duration(0), milliseconds(30)), [&] { stop(server); });
+            stage().queue.after(stage().random.mostly_short(Duration(0), milliseconds(30)), [&] { stop(server); });
         };
     }
 }
 
 void World::run() {
-    auto& random = stage_.random;
+    auto& random = stage().random;
     if (!founds_ && random.per_mille(300)) set_old(true);
-    for (auto& server : servers_) start(*server);
+    start_all();
     demand("the ensemble forms",
            [&] { return std::ranges::any_of(callers_, [](const auto& one) { return one.second.greeted; }); });
     for (auto actions = random.between(10, 25); actions > 0; --actions) {
@@ -82,72 +54,43 @@ void World::run() {
 // --- faults ----------------------------------------------------------------------------------------------------------
 
 void World::act() {
-    auto& random = stage_.random;
-    auto& server = *random.pick(std::span(servers_));
-    switch (random.below(10)) {
-        case 0: {
-            const auto& voters = server.options().zab.membership.voters();
-            const auto shape = static_cast<Shape>(random.below(kShapes));
-            stage_.faults.add(fault_of(shape));
-            mesh_.heal();
-            for (const auto& [from, to] : cuts_of(shape, {voters.begin(), voters.end()}, server.id(), random))
-                mesh_.cut(from, to);
-            break;
-        }
-        case 1:
-        case 2: mesh_.heal(); break;
-        case 3: stop(server); break;
-        case 4:
-            for (auto& one : servers_) stop(*one);
-            break;
-        case 5:
-            if (server.up()) server.hot_restart();
-            break;
-        case 6:
-        case 7: set_old(!is_old(changing())); break;
-        default: aim_ = random.coin() ? Aim::kAnything : Aim::kRemove;
+    auto& random = stage().random;
+    if (random.per_mille(600)) {
+        disturb();
+    } else if (random.coin()) {
+        set_old(!is_old(changing()));
+    } else {
+        aim_ = random.coin() ? Aim::kAnything : Aim::kRemove;
     }
-    for (auto& one : servers_)
-        if (!one->up() && random.per_mille(750)) start(*one);
-}
-
-void World::start(Server& server) {
-    if (server.start() != Start::kServing) violated("I-STOP", "a server does not start: " + server.reason().where);
-}
-
-void World::stop(Server& server) {
-    if (!server.up()) return;
-    stage_.faults.add(Fault::kKill);
-    stage_.random.coin() ? server.kill() : server.cut_power();
+    start_most();
 }
 
 /// If the old release refuses the directory, the operator empties it.
 void World::set_old(bool old) {
     auto& server = changing();
     const auto is_founded = [](const auto& one) { return is_serving(*one) && one->status().nodes > 4; };
-    if (old && founds_ && !std::ranges::any_of(servers_, is_founded)) return;
+    if (old && founds_ && !std::ranges::any_of(servers(), is_founded)) return;
     stop(server);
     if (old && is_marked(server)) {
         // Otherwise most voters might be without data, which is for an operator to mend.
         const auto has_data = [&](const auto& one) { return one.get() == &server || one->hard_state().has_history; };
-        if (!std::ranges::all_of(servers_, has_data)) return;
-        stage_.faults.add(Fault::kAmnesia);
+        if (!std::ranges::all_of(servers(), has_data)) return;
+        stage().faults.add(Fault::kAmnesia);
         server.store().wipe();
         server.disk_was_lost(true);
     }
-    stage_.trace.event("operator: {} server {}", old ? "downgrades" : "upgrades", number(server.id()));
+    stage().trace.event("operator: {} server {}", old ? "downgrades" : "upgrades", number(server.id()));
     auto options = server.options();
     options.zab.enforces_tenants = !old;
     server.set_options(options);
 }
 
 void World::settle() {
-    mesh_.heal();
+    heal();
     set_old(false);
-    for (auto& server : servers_)
-        if (!server->up()) start(*server);
+    start_all();
     const auto all = [&](const auto& holds) {
-        return all_serve() && std::ranges::all_of(servers_, [&](const auto& server) { return holds(*server); });
+        return all_serve() && std::ranges::all_of(servers(), [&](const auto& server) { return holds(*server); });
     };
     aim_ = Aim::kAdd;
     demand("all members have the tenants", [&] { return all([](Server& one) { return tenants_at(one) == 2; }); });
@@ -159,38 +102,16 @@ void World::settle() {
     demand("an old member joins", [&] { return all_serve(); });
     aim_ = Aim::kRest;
     run_for(seconds(2));
-    const auto& first = *servers_.front();
+    const auto& first = *servers().front();
     const auto counts = judge_.conclude(first.status().zxid_applied, first.hard_state().timelines);
-    stage_.trace.event("tenants: {} answers admitted, {} refused", counts.admitted, counts.refused);
+    stage().trace.event("tenants: {} answers admitted, {} refused", counts.admitted, counts.refused);
     if (counts.admitted == 0 || counts.refused == 0) violated("I-LIVE", "the tenants were never put to the test");
 }
 
 // --- clients ---------------------------------------------------------------------------------------------------------
 
-void World::connect(const User& user, Server& server) {
-    const auto connection = server.accept();
-    callers_.emplace(connection, Caller{&user, &server});
-    server.receive(connection, connect_frame(SessionId::kNone, {}, Zxid{}, 4000));
-}
-
-void World::send(const Server&, ConnectionId connection, std::string_view bytes) {
-    stage_.queue.after(Duration(0), [this, connection, bytes = std::string(bytes)] {
-        const auto caller = callers_.find(connection);
-        if (caller == callers_.end()) return;
-        caller->second.splitter.feed(bytes);
-        while (const auto frame = caller->second.splitter.next()) hear(connection, caller->second, *frame);
-    });
-}
-
-void World::close(const Server&, ConnectionId connection) {
-    stage_.queue.after(Duration(0), [this, connection] { callers_.erase(connection); });
-}
-
-void World::server_down(const Server& server, bool) {
-    std::erase_if(callers_, [&](const auto& one) { return one.second.server == &server; });
-}
-
-void World::hear(ConnectionId connection, Caller& caller, std::string_view frame) {
+void World::on_frame(ConnectionId connection, std::string_view frame) {
+    auto& caller = callers_.at(connection);
     if (!std::exchange(caller.greeted, true)) {
         judge_.on_session(wire::decode_connect_reply(frame).value().session, *caller.user);
         const auto login = fmt::format("{}:x", caller.user->name);
@@ -212,16 +133,9 @@ void World::hear(ConnectionId connection, Caller& caller, std::string_view frame
     judge_.on_answer(header.zxid, std::move(asked.mapped()));
 }
 
-Xid World::ask(ConnectionId connection, wire::OpCode op, const std::string& body) {
-    auto& caller = callers_.at(connection);
-    const auto xid = op == wire::OpCode::kAuth ? kXidLogin : ++caller.xid_last;
-    caller.server->receive(connection, framed(wire::encoded(wire::RequestHeader{xid, op}) + body));
-    return xid;
-}
-
 void World::ask_as_client(ConnectionId connection) {
     using enum wire::OpCode;
-    auto& random = stage_.random;
+    auto& random = stage().random;
     const auto top = fmt::format("/{}", random.pick(kTenants));
     const auto path = fmt::format("{}/{}", top, random.below(8));
     const std::string data(random.below(20), 'x');
@@ -257,7 +171,7 @@ void World::ask_as_client(ConnectionId connection) {
 /// A pipeline, so that requests wait behind a change of the tenants.
 void World::ask_as_operator(ConnectionId connection) {
     using enum wire::OpCode;
-    auto& random = stage_.random;
+    auto& random = stage().random;
     const auto name = random.pick(kTenants);
     const auto path = fmt::format("{}/{}", znode::kTenantsPath, name);
     if (aim_ == Aim::kRemove || (aim_ == Aim::kAnything && random.per_mille(300))) {
@@ -277,7 +191,7 @@ void World::ask_as_operator(ConnectionId connection) {
 
 std::string World::drawn_record(std::string_view name) {
     constexpr std::string_view kLevels[] = {"", "read", "write", "manage"};
-    auto& random = stage_.random;
+    auto& random = stage().random;
     auto record = fmt::format("subtree=/{}\n", name);
     for (const auto& user : std::span(kUsers).subspan(1))
         if (const auto level = random.pick(kLevels); !level.empty())
@@ -290,13 +204,14 @@ std::string World::drawn_record(std::string_view name) {
 // --- running ---------------------------------------------------------------------------------------------------------
 
 void World::keep_callers_busy() {
-    auto& random = stage_.random;
+    auto& random = stage().random;
     for (const auto& user : kUsers) {
         const auto caller = std::ranges::find(callers_, &user, [](const auto& one) { return one.second.user; });
         if (caller == callers_.end()) {
             // An old member would store any record.
-            auto& server = *random.pick(std::span(servers_));
-            if (server.accepts() && !(&user == kOperator && is_old(server))) connect(user, server);
+            auto& server = any_server();
+            if (server.accepts() && !(&user == kOperator && is_old(server)))
+                callers_.emplace(connect(server), Caller{&user});
         } else if (caller->second.greeted && caller->second.asked.size() < 20 && random.per_mille(250)) {
             if (&user == kOperator) {
                 ask_as_operator(caller->first);
@@ -307,26 +222,9 @@ void World::keep_callers_busy() {
     }
 }
 
-void World::run_for(Duration time) {
-    for (const auto end = virtual_time() + time; virtual_time() < end;) {
-        if (aim_ != Aim::kRest) keep_callers_busy();
-        stage_.run_to(std::min(end, virtual_time() + kRound));
-        if (is_old(changing()) && is_serving(changing())) judge_.on_old_member_serves(changing().status().zxid_applied);
-    }
-    for (const auto& server : servers_)
-        if (server->up()) server->check_invariants();
-}
-
-void World::demand(std::string_view what, const std::function<bool()>& done) {
-    for (const auto end = virtual_time() + minutes(1); !done(); run_for(kRound)) {
-        if (virtual_time() > end) violated("I-LIVE", fmt::format("timed out waiting until {}", what));
-        for (auto& server : servers_)
-            if (!server->up()) start(*server);
-    }
-}
-
-bool World::all_serve() const {
-    return std::ranges::all_of(servers_, [](const auto& server) { return is_serving(*server); });
+void World::on_round() {
+    if (is_old(changing()) && is_serving(changing())) judge_.on_old_member_serves(changing().status().zxid_applied);
+    if (aim_ != Aim::kRest) keep_callers_busy();
 }
 
 }  // namespace zabd::sim::tenants

@@ -87,6 +87,18 @@ TEST_CASE("K-01: a revoked holder is told at once, cannot come back, and loses i
     keys.server.core().check_invariants();
 }
 
+TEST_CASE("K-01: a holder that was away at the revocation cannot keep its lock by trying again", "[core][credentials]") {
+    Keys keys;
+    keys.must(keys.super, storing(issued('1', "app")));
+    const auto leaked = keys.holder_of('1');
+    keys.must(leaked, creation("/lock", "", CreateMode::kEphemeral));
+    keys.server.step(ClientClosed{leaked.connection});
+    keys.must(keys.super, changing(revoked(issued('1', "app"))));
+    CHECK(keys.error(keys.server.reattach(leaked), token_login(token_of('1'))) == ErrorCode::kAuthFailed);
+    keys.server.advance(Millis(1));
+    CHECK(keys.server.reattach(leaked).id == SessionId::kNone);
+}
+
 TEST_CASE("a token of a file passes the same check", "[core][credentials]") {
     Keys keys;
     const znode::FileToken file{znode::fingerprint_of("from-a-file"), Role::kApplication};
