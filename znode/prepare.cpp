@@ -14,6 +14,7 @@
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
+#include "znode/super_password.hpp"
 #include "znode/write_requests.hpp"
 
 #include <algorithm>
@@ -434,6 +435,10 @@ bool OperationPreparer::is_valid_new_credential(std::string_view path, const Pen
     if (owner == static_cast<std::int64_t>(context_.session) && path == end_mark_path(context_.session)) return true;
     if (owner != kPersistentOwner || (!is_top && parent_path(path) != kCredentialsPath))
         return !refuse_record(path, "a credential is a persistent child of " + std::string(kCredentialsPath));
+    const auto credential = parse_credential(base_name(path), data);
+    if (credential && credential->kind == Credential::Kind::kToken && credential->name == kSuperPasswordName &&
+        std::ranges::count(context_.identities, "super", &wire::Id::scheme) == 0)
+        return !refuse_record(path, "the name super is for the super user's password");
     return is_valid_credential(path, data);
 }
 
