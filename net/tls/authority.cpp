@@ -3,14 +3,18 @@
 #include "base/host_port.hpp"
 #include "net/tls/certificate.hpp"
 #include "net/tls/identity.hpp"
+#include "net/tls/key_age.hpp"
 #include "net/tls/store_contents.hpp"
 #include "net/tls/stores.hpp"
+#include "net/tls/subject.hpp"
 
 #include <openssl/bn.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -31,13 +35,63 @@ std::string pem_of(const Key& key) {
     return pem_written_by(::PEM_write_bio_PrivateKey, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
 }
 
-Key generate_key() { return Key(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")); }
+Identity new_holder() { return {Key(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")), {}, {}}; }
 
 Result<Identity> first_identity(std::string_view key_store) {
     auto contents = ZABD_TRY(parse_store(key_store, {}));
     if (contents.keys.empty() || contents.certificates.empty())
         return failure(ErrorKind::kBadConfig, "lacks its key or its certificate");
-    return Identity{std::move(contents.keys.front()), std::move(contents.certificates.front()), {}};
+    Identity identity{std::move(contents.keys.front()), std::move(contents.certificates.front()), {}};
+    if (::X509_check_private_key(identity.certificate.get(), identity.key.get()) != 1)
+        return failure(ErrorKind::kBadConfig, "its first certificate is not that of its key: " + openssl_error());
+    std::move(contents.certificates.begin() + 1, contents.certificates.end(), std::back_inserter(identity.chain));
+    return identity;
+}
+
+IssuedCertificate described(const Certificate& certificate) {
+    IssuedCertificate one{facts_of(certificate.get()), pem_of(certificate), {}};
+    const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(
+        static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)));
+    for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i)
+        if (const auto* name = sk_GENERAL_NAME_value(names.get(), i); name->type == GEN_DNS)
+            one.dns_names.emplace(bytes_of(name->d.dNSName));
+    return one;
+}
+
+std::string explained(X509_STORE_CTX* check) {
+    const int error = ::X509_STORE_CTX_get_error(check);
+    const auto* certificate = ::X509_STORE_CTX_get_current_cert(check);
+    const auto subject = certificate == nullptr ? "a certificate" : subject_of(certificate);
+    if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
+        return "the CA " + subject + " lacks its root. Append the certificates of its issuers, up to the root";
+    return subject + ": " + ::X509_verify_cert_error_string(error);
+}
+
+std::string refusal_for(int purpose, const Identity& identity, const StoreContents& trusted, Rigour rigour,
+                        const std::string& host) {
+    const Owned<X509_STORE, X509_STORE_free> store(::X509_STORE_new());
+    for (const auto& one : trusted.trusted) ::X509_STORE_add_cert(store.get(), one.get());
+    const Chain sent(sk_X509_new_null());
+    for (const auto& one : identity.chain) sk_X509_push(sent.get(), shared(one).release());
+    const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(::X509_STORE_CTX_new());
+    if (::X509_STORE_CTX_init(check.get(), store.get(), identity.certificate.get(), sent.get()) != 1)
+        return openssl_error();
+    auto* rules = ::X509_STORE_CTX_get0_param(check.get());
+    const bool is_standard = rigour == Rigour::kStandard;
+    ::X509_VERIFY_PARAM_set_flags(rules, is_standard ? X509_V_FLAG_X509_STRICT : X509_V_FLAG_PARTIAL_CHAIN);
+    if (rigour == Rigour::kIssuer) {
+        ::X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_NO_CHECK_TIME);
+    } else {
+        ::X509_STORE_CTX_set_purpose(check.get(), purpose);
+    }
+    if (is_standard) {
+        ::X509_VERIFY_PARAM_set_auth_level(rules, 2);
+        ::X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+        if (!host.empty() && !is_ip_address(host)) ::X509_VERIFY_PARAM_set1_host(rules, host.c_str(), 0);
+    }
+    const bool passed = ::X509_verify_cert(check.get()) == 1;
+    ::ERR_clear_error();
+    return passed ? "" : explained(check.get());
 }
 
 bool describe_subject(X509* certificate, const CertificateRequest& request, const Key& key) {
@@ -48,7 +102,7 @@ bool describe_subject(X509* certificate, const CertificateRequest& request, cons
     return ::X509_set_version(certificate, X509_VERSION_3) == 1 && ::X509_set_pubkey(certificate, key.get()) == 1 &&
            ::BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
            ::BN_to_ASN1_INTEGER(serial.get(), ::X509_get_serialNumber(certificate)) != nullptr &&
-           ::X509_time_adj_ex(::X509_getm_notBefore(certificate), -1, 0, nullptr) != nullptr &&
+           ::X509_time_adj_ex(::X509_getm_notBefore(certificate), -int{kBackdating.count()}, 0, nullptr) != nullptr &&
            ::X509_time_adj_ex(::X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr &&
            ::X509_NAME_add_entry_by_NID(::X509_get_subject_name(certificate), NID_commonName, MBSTRING_UTF8,
                                         reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0) == 1;
@@ -72,10 +126,14 @@ bool sign_certificate(X509* certificate, const Identity& issuer, Extensions exte
     return ::X509_sign(certificate, issuer.key.get(), nullptr) > 0;  // with the default digest of the key's type
 }
 
-/// Without an issuer, the certificate is self-signed.
-Result<Identity> certify(Key key, const CertificateRequest& request, const Identity* issuer, Extensions extensions) {
-    Identity made{std::move(key), Certificate(::X509_new()), {}};
+/// Without an issuer, the certificate is self-signed. `holder` has a certificate unless its key is new.
+Result<Identity> certify(Identity holder, const CertificateRequest& request, const Identity* issuer,
+                         Extensions extensions) {
+    const auto key_made = holder.certificate ? key_made_at(holder.certificate.get())
+                                             : floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    Identity made{std::move(holder.key), Certificate(::X509_new()), {}};
     if (made.key && describe_subject(made.certificate.get(), request, made.key) &&
+        (issuer == nullptr || set_key_made_at(made.certificate.get(), key_made)) &&
         sign_certificate(made.certificate.get(), issuer != nullptr ? *issuer : made, std::move(extensions)))
         return made;
     return failure(ErrorKind::kIo, "cannot issue a certificate for " + request.name + ": " + openssl_error());
@@ -86,7 +144,7 @@ Result<Identity> certify(Key key, const CertificateRequest& request, const Ident
 Result<Authority::Texts> Authority::create(const std::string& name, std::chrono::days lifetime) {
     const Extensions extensions{{NID_basic_constraints, "critical,CA:true"},
                                 {NID_key_usage, "critical,keyCertSign,cRLSign"}};
-    const auto root = ZABD_TRY(certify(generate_key(), {.name = name, .lifetime = lifetime}, nullptr, extensions));
+    const auto root = ZABD_TRY(certify(new_holder(), {.name = name, .lifetime = lifetime}, nullptr, extensions));
     return Texts{pem_of(root.key), pem_of(root.certificate)};
 }
 
@@ -104,10 +162,11 @@ Result<std::string> Authority::issue(const CertificateRequest& request, std::str
     Extensions extensions{{NID_basic_constraints, "critical,CA:false"},
                           {NID_key_usage, "critical,digitalSignature"},
                           {NID_ext_key_usage, request.is_host ? "serverAuth,clientAuth" : "clientAuth"}};
-    if (request.is_host)
-        extensions.emplace_back(NID_subject_alt_name, (is_ip_address(request.name) ? "IP:" : "DNS:") + request.name);
-    auto holder = ZABD_TRY(former.empty() ? Identity{generate_key(), {}, {}} : first_identity(former));
-    const auto made = ZABD_TRY(certify(std::move(holder.key), request, identity_.get(), std::move(extensions)));
+    auto names = (is_ip_address(request.name) ? "IP:" : "DNS:") + request.name;
+    for (const auto& alias : request.aliases) names += ",DNS:" + alias;
+    if (request.is_host) extensions.emplace_back(NID_subject_alt_name, names);
+    auto holder = ZABD_TRY(former.empty() ? new_holder() : first_identity(former));
+    const auto made = ZABD_TRY(certify(std::move(holder), request, identity_.get(), std::move(extensions)));
     auto text = pem_of(made.key) + pem_of(made.certificate);
     if (!is_root(identity_->certificate.get())) text += pem_of(identity_->certificate);
     for (const auto& above : identity_->chain) text += pem_of(above);
@@ -121,9 +180,56 @@ Result<std::string> certificates_of(const Store& trust_store) {
     return text;
 }
 
+Result<std::string> revocation_lists_in(std::string_view bytes, std::string_view authorities) {
+    StoreContents contents;
+    if (auto binary = from_der<X509_CRL, X509_CRL_free>(::d2i_X509_CRL, bytes)) {
+        contents.revocations.push_back(std::move(binary));
+    } else if (bytes.contains("X509 CRL")) {
+        contents = ZABD_TRY(parse_store(bytes, {}));
+    }
+    const auto signers = ZABD_TRY(parse_store(authorities, {}));
+    std::string text;
+    for (const auto& list : contents.revocations) {
+        const auto has_signed = [&](const Certificate& one) {
+            return ::X509_CRL_verify(list.get(), ::X509_get0_pubkey(one.get())) == 1;
+        };
+        const bool is_ours = std::ranges::any_of(signers.trusted, has_signed);
+        ::ERR_clear_error();
+        if (!is_ours) return failure(ErrorKind::kBadConfig, "has a CRL that none of the trusted CAs has signed");
+        text += pem_written_by(::PEM_write_bio_X509_CRL, list.get());
+    }
+    return text;
+}
+
 Result<IssuedCertificate> certificate_in(std::string_view key_store) {
     const auto identity = ZABD_TRY(first_identity(key_store));
-    return IssuedCertificate{pem_written_by(::PEM_write_bio_PUBKEY, identity.key.get()), identity.expiry()};
+    return described(identity.certificate);
+}
+
+Result<std::vector<IssuedCertificate>> certificates_in(std::string_view text) {
+    const auto contents = ZABD_TRY(parse_store(text, {}));
+    std::vector<IssuedCertificate> all;
+    std::ranges::transform(contents.certificates, std::back_inserter(all), described);
+    return all;
+}
+
+std::string refusal_of(std::string_view key_store, std::string_view trust_store, Rigour rigour,
+                       const std::string& host) {
+    const auto identity = first_identity(key_store);
+    const auto trusted = parse_store(trust_store, {});
+    if (!identity || !trusted) return (identity ? trusted.error() : identity.error()).where;
+    auto why = refusal_for(X509_PURPOSE_SSL_CLIENT, *identity, *trusted, rigour, host);
+    if (!why.empty() || host.empty()) return why;
+    if (!is_for_host(identity->certificate.get(), host)) return "it is not for the host " + host;
+    return refusal_for(X509_PURPOSE_SSL_SERVER, *identity, *trusted, rigour, host);
+}
+
+bool is_listed_in_crl(std::string_view key_store, std::string_view trust_store) {
+    const auto identity = first_identity(key_store);
+    const auto trusted = parse_store(trust_store, {});
+    return identity && trusted && std::ranges::any_of(trusted->revocations, [&](const RevocationList& list) {
+               return ::X509_CRL_get0_by_cert(list.get(), nullptr, identity->certificate.get()) == 1;
+           });
 }
 
 }  // namespace zabd::tls

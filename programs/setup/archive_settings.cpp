@@ -75,11 +75,15 @@ Result<void> set_archive(const Path& directory, const std::string& place, std::o
 }
 
 Result<std::string> store_environment(const Path& directory, const PropertiesText& settings) {
-    ZABD_TRY(backup::variables_in(directory / kStoreFile));
+    const auto variables = ZABD_TRY(backup::variables_in(directory / kStoreFile));
     auto text = ZABD_TRY(read_required(directory / kStoreFile));
     const auto password_file = directory / kArchivePasswordFile;
     if (!is_encrypted(settings.get("zabd.archive.store")) && is_present(password_file) == false) return text;
     const auto password = ZABD_TRY(read_required(password_file));
+    if (const auto own = variables.find(RemoteAddress::kPassword);
+        own != variables.end() && own->second != trimmed(password, "\r\n"))
+        return unusable(directory / kStoreFile,
+                        fmt::format("has another {} than {}. Remove that line", own->first, kArchivePasswordFile));
     ZABD_TRY(append_variable(text, RemoteAddress::kPassword, trimmed(password, "\r\n")));
     return text;
 }

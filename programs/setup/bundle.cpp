@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "net/tls/authority.hpp"
+#include "programs/setup/secrets.hpp"
 #include "programs/setup/templates.hpp"
 
 #include <array>
@@ -15,10 +16,6 @@ constexpr std::array kBundleTexts{
     std::pair(kCaFile, &Bundle::ca),         std::pair(kServerKeyFile, &Bundle::key_store),
     std::pair(kTokenFile, &Bundle::token),   std::pair(kStoreFile, &Bundle::store_environment),
     std::pair(kZabctlFile, &Bundle::zabctl), std::pair(kWrittenFile, &Bundle::written)};
-
-std::unexpected<Error> unusable(const Path& file, const std::string& why) {
-    return failure(ErrorKind::kBadConfig, file.string() + ": " + why);
-}
 
 }  // namespace
 
@@ -52,18 +49,23 @@ Result<Bundle> Bundle::read(const Path& directory) {
     }
     if (const auto certificate = tls::certificate_in(bundle.key_store); !certificate)
         return unusable(directory / kServerKeyFile, certificate.error().where);
+    ZABD_TRY(check_token_file(directory / kTokenFile));
+    bundle.issued = ZABD_TRY(read_optional(directory / kIssuedFile));
     return bundle;
 }
 
-Result<bool> Bundle::write(const Path& directory) const {
-    ZABD_TRY(make_directory(directory));
-    std::vector<std::pair<const char*, std::string>> files{{kIdFile, id_line()},
-                                                           {kSettingsFile, settings.with_members(roster.members())}};
+std::vector<std::pair<const char*, std::string>> Bundle::files() const {
+    std::vector<std::pair<const char*, std::string>> files{
+        {kIdFile, id_line()}, {kSettingsFile, settings.with_members(roster.members())}, {kIssuedFile, issued}};
     for (const auto& [name, text] : kBundleTexts) files.emplace_back(name, this->*text);
     files.emplace_back(kRosterFile, roster.text());
-    bool changed = false;
-    for (const auto& [name, text] : files) changed |= ZABD_TRY(update_file(directory / name, text));
-    return changed;
+    return files;
+}
+
+Result<void> Bundle::write(const Path& directory) const {
+    ZABD_TRY(make_directory(directory));
+    for (const auto& [name, text] : files()) ZABD_TRY(write_file(directory / name, text));
+    return {};
 }
 
 std::string Bundle::id_line() const { return std::to_string(std::to_underlying(id)) + "\n"; }

@@ -6,6 +6,8 @@
 #include "programs/setup/roster.hpp"
 
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace zabd::setup {
 
@@ -18,12 +20,14 @@ struct Bundle {
     std::string token{};
     std::string store_environment{};
     std::string zabctl{};
+    std::string issued{};   // the certificates of all members and applications; none in a bundle of 0.6.0
     std::string written{};  // the time of its last change, as a line. A later one is greater
 
     /// Refuses an incomplete copy.
     static Result<Bundle> read(const Path& directory);
-    /// The roster goes last, so a directory that has it has all files. Returns whether any has changed.
-    [[nodiscard]] Result<bool> write(const Path& directory) const;
+    /// Their names and texts. The roster goes last, so a directory that has it has all files.
+    [[nodiscard]] std::vector<std::pair<const char*, std::string>> files() const;
+    [[nodiscard]] Result<void> write(const Path& directory) const;
 
     [[nodiscard]] const wire::EnsembleServer& server() const { return roster.members().servers.at(id); }
     [[nodiscard]] std::string id_line() const;

@@ -1,12 +1,12 @@
 #include "programs/setup/ensemble_admin.hpp"
 
-#include "programs/setup/programs.hpp"
 #include "programs/setup/templates.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <re2/re2.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -14,8 +14,6 @@
 
 namespace zabd::setup {
 namespace {
-
-constexpr int kNoNode = 5;  // an exit code of zabctl
 
 Words zabctl(Words words) {
     words.insert(words.begin(), {own_program("zabctl"), "--config", Path(kConfigDirectory) / kZabctlFile});
@@ -67,6 +65,15 @@ Result<Words> complete_tenants(const std::set<std::string>& clients, std::ostrea
 }
 
 }  // namespace
+
+Result<Finished> zabctl_as(const std::string& auth, const wire::EnsembleLines& servers, Words words) {
+    const auto file = Path(kRunDirectory) / kZabctlFile;
+    ZABD_TRY(write_file(file, zabctl_for_login(servers, auth)));
+    words.insert(words.begin(), {own_program("zabctl"), "--config", file});
+    auto finished = run_program(words);
+    ::unlink(file.c_str());
+    return finished;
+}
 
 Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers) {
     const auto finished = ZABD_TRY(run_program(zabctl({"--server", connection_string(servers), "config"})));

@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "programs/setup/programs.hpp"
 #include "wire/server_lines.hpp"
 
 #include <optional>
@@ -14,6 +15,14 @@
 #include <string>
 
 namespace zabd::setup {
+
+inline constexpr int kNoNode = 5;  // exit codes of zabctl
+inline constexpr int kNodeExists = 6;
+inline constexpr int kNotAllowed = 9;
+inline constexpr int kCredentialEnded = 14;
+
+/// Runs zabctl with another login, such as "token:TOKEN", which stays out of its arguments.
+Result<Finished> zabctl_as(const std::string& auth, const wire::EnsembleLines& servers, Words words);
 
 /// Asks any of `servers`. Fails if none serves within zabctl's timeout.
 Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers);

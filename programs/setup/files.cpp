@@ -26,6 +26,10 @@ bool grant(const Descriptor& entry, const Access& access) {
 
 }  // namespace
 
+std::unexpected<Error> unusable(const Path& file, const std::string& why) {
+    return failure(ErrorKind::kBadConfig, file.string() + ": " + why);
+}
+
 Result<bool> is_present(const Path& path) { return storage::real_file_system().exists(path); }
 
 Result<std::string> read_required(const Path& file) { return config::config_file_text(file); }
@@ -54,6 +58,11 @@ Result<bool> update_file(const Path& file, std::string_view text, const Access& 
 Result<void> write_file(const Path& file, std::string_view text, const Access& access) {
     if (auto changed = update_file(file, text, access); !changed) return std::unexpected(std::move(changed.error()));
     return {};
+}
+
+Result<void> create_file(const Path& file, std::string_view text) {
+    const bool present = ZABD_TRY(is_present(file));
+    return present ? Result<void>() : write_file(file, text);
 }
 
 Result<void> make_directory(const Path& directory, const Access& access) {

@@ -24,11 +24,14 @@ inline constexpr auto kCaFile = "ca.pem";
 inline constexpr auto kServerKeyFile = "server.pem";
 inline constexpr auto kClientKeyFile = "client.pem";
 inline constexpr auto kTokenFile = "operator-token";
+inline constexpr auto kPasswordFile = "super-password";
+inline constexpr auto kIssuedFile = "issued.pem";
 inline constexpr auto kStoreFile = "store.env";
 inline constexpr auto kZabctlFile = "zabctl.conf";
 
 inline constexpr auto kConfigDirectory = "/etc/zabd";
 inline constexpr auto kInstalledBundle = "/etc/zabd/bundle";
+inline constexpr auto kRunDirectory = "/run/zabd-join";
 inline constexpr auto kDataDirectory = "/var/lib/zabd";
 inline constexpr auto kLocalArchive = "/var/lib/zabd-archive";
 
@@ -39,6 +42,8 @@ struct Access {
 };
 inline constexpr Access kPublic{.mode = 0644};
 
+[[nodiscard]] std::unexpected<Error> unusable(const Path& file, const std::string& why);
+
 Result<bool> is_present(const Path& path);
 Result<std::string> read_required(const Path& file);
 /// Empty if the file is missing.
@@ -48,6 +53,8 @@ Result<std::string> read_optional(const Path& file);
 Result<bool> update_file(const Path& file, std::string_view text, const Access& access = {});
 /// The same, for a caller that need not know.
 Result<void> write_file(const Path& file, std::string_view text, const Access& access = {});
+/// Does nothing if the file exists.
+Result<void> create_file(const Path& file, std::string_view text);
 /// Does nothing if the directory exists. Missing parents are public.
 Result<void> make_directory(const Path& directory, const Access& access = {});
 Result<void> move_entry(const Path& from, const Path& to);

@@ -1,22 +1,24 @@
 #include "programs/setup/init.hpp"
 
+#include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "programs/setup/archive_settings.hpp"
 #include "programs/setup/bundle.hpp"
+#include "programs/setup/derived_files.hpp"
+#include "programs/setup/secrets.hpp"
 #include "programs/setup/templates.hpp"
+#include "znode/credential.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 namespace zabd::setup {
 namespace {
-
-constexpr auto kPasswordFile = "super-password";
-constexpr auto kSuperDigestKey = "DigestAuthenticationProvider.superDigest";
 
 std::string current_time_line() {
     const auto now = std::chrono::system_clock::now();
@@ -40,11 +42,16 @@ public:
         ZABD_TRY(plan());
         if (is_new_) ZABD_TRY(create_sources());
         const auto ca = ZABD_TRY(certificates_.trust_store());
+        ZABD_TRY(make_key_stores());
         if (!options_.archive.empty()) ZABD_TRY(set_archive(directory_, options_.archive, out_));
+        if (options_.rotate) ZABD_TRY(rotate_secrets(directory_));
+        files_ = ZABD_TRY(DerivedFiles::read(directory_));
+        ZABD_TRY(add_members(ca));
+        for (const auto& client : roster_.clients()) ZABD_TRY(add_client(client, ca));
         ZABD_TRY(write_file(directory_ / kRosterFile, roster_.text()));
-        ZABD_TRY(write_members(ca));
+        ZABD_TRY(files_.write());
         ZABD_TRY(retire_removed());
-        for (const auto& client : roster_.clients()) ZABD_TRY(write_client(client, ca));
+        out_ << report_;
         for (const auto& line : advice_) out_ << line << '\n';
         return {};
     }
@@ -67,7 +74,8 @@ private:
 
     Result<void> plan_ensemble() {
         if (options_.hosts.empty() || !options_.added.empty() || !options_.removed.empty() ||
-            !options_.reinstated.empty() || options_.certificates.renew)
+            !options_.reinstated.empty() || options_.certificates.renew || options_.rotate ||
+            !options_.new_keys.empty())
             return failure(
                 ErrorKind::kBadConfig,
                 directory_.string() +
@@ -104,29 +112,70 @@ private:
             ZABD_TRY(roster_.add_client(client));
             advice_.push_back("If the ensemble runs already, run on a member: zabctl tenant add " + client);
         }
-        if (advice_.empty() || options_.certificates.renew || !options_.archive.empty())
+        for (const auto& name : options_.new_keys) ZABD_TRY(retire_key(name));
+        if (options_.rotate)
+            advice_.emplace_back(
+                "The operator's token and the super user's password are new. Copy each member's bundle to its machine, "
+                "and run there as root: zabd join BUNDLE\nThe last join revokes the former ones.");
+        if (advice_.empty() || options_.certificates.renew || !options_.archive.empty() || !options_.new_keys.empty())
             advice_.emplace_back("Copy changed bundles to their machines. On a member, run as root: zabd join BUNDLE");
         return {};
     }
 
-    Result<void> create_sources() {
-        ZABD_TRY(certificates_.create_authority());
-        ZABD_TRY(create_source(kTokenFile, random_secret() + "\n"));
-        ZABD_TRY(create_source(kPasswordFile, random_secret() + "\n"));
-        const auto password = ZABD_TRY(super_password());
-        ZABD_TRY(create_source(kSettingsFile, production_settings(password)));
-        return create_source(kStoreFile, empty_store_environment());
-    }
-
-    Result<void> create_source(const char* name, const std::string& text) const {
-        const bool exists = ZABD_TRY(is_present(directory_ / name));
-        if (!exists) ZABD_TRY(write_file(directory_ / name, text));
+    /// The roster is written first, so the run after a kill still replaces the key.
+    Result<void> retire_key(const std::string& name) {
+        const auto id = roster_.id_of(name);
+        if (!id && !roster_.clients().contains(name))
+            return failure(ErrorKind::kBadConfig, printable(name) + " is neither a member nor a client");
+        const auto holder = id ? roster_.members().servers.at(*id).host : name;
+        const auto file = directory_ / holder / (id ? kServerKeyFile : kClientKeyFile);
+        const auto key = key_in(file);
+        if (key.empty()) return unusable(file, "has no key to replace. Remove it, and run zabd init");
+        roster_.retire(key, holder);
+        advice_.push_back(
+            fmt::format("The next join on {} revokes the former key of {}.", id ? holder : "any member", holder));
         return {};
     }
 
-    [[nodiscard]] Result<std::string> super_password() const {
-        const auto text = ZABD_TRY(read_required(directory_ / kPasswordFile));
-        return std::string(trimmed(text, "\r\n"));
+    /// Its fingerprint. Empty if there is none.
+    static std::string key_in(const Path& file) {
+        const auto certificate = tls::certificate_in(read_optional(file).value_or(""));
+        return certificate ? certificate->key : "";
+    }
+
+    Result<void> create_sources() {
+        ZABD_TRY(certificates_.create_authority());
+        ZABD_TRY(create_secrets(directory_));
+        const auto password = ZABD_TRY(read_super_password(directory_));
+        ZABD_TRY(create_file(directory_ / kSettingsFile, production_settings(password)));
+        return create_file(directory_ / kStoreFile, empty_store_environment());
+    }
+
+    Result<void> make_key_stores() {
+        for (const auto& [id, server] : roster_.members().servers) {
+            ZABD_TRY(make_key_store(server.host, kServerKeyFile));
+            const auto& store = key_stores_.at(server.host);
+            if (store.is_revoked)
+                return unusable(directory_ / server.host / kServerKeyFile,
+                                "a CRL lists this member's certificate. Add --new-key " + server.host);
+            if (is_new_ && is_ip_address(server.host) && store.certificate.dns_names.empty())
+                advise_once("If clients find names for the members' addresses, Java's need zookeeper.fips-mode=false.");
+        }
+        for (const auto& client : roster_.clients()) ZABD_TRY(make_key_store(client, kClientKeyFile));
+        return {};
+    }
+
+    Result<void> make_key_store(const std::string& holder, std::string_view name) {
+        const auto file = directory_ / holder / name;
+        const bool is_retired = roster_.retired().contains(key_in(file));
+        auto store = ZABD_TRY(certificates_.key_store(file, {holder, name == kServerKeyFile, is_retired}));
+        if (!store.warning.empty()) advise_once("warning: standard TLS clients refuse these bundles: " + store.warning);
+        key_stores_.emplace(holder, std::move(store));
+        return {};
+    }
+
+    void advise_once(const std::string& line) {
+        if (std::ranges::count(advice_, line) == 0) advice_.push_back(line);
     }
 
     /// After a restore, such a bundle would start a server with outdated voters.
@@ -137,27 +186,58 @@ private:
         return {};
     }
 
-    Result<void> write_members(const std::string& ca) {
-        const auto password = ZABD_TRY(super_password());
-        Bundle bundle{.roster = roster_, .ca = ca, .zabctl = zabctl_for_member(roster_.members(), password)};
+    /// The bundles still have the secrets of the last run, whether --rotate has replaced them or a person.
+    void retire_secrets(const Bundle& next) {
+        for (const auto& [id, server] : roster_.members().servers) {
+            const auto place = directory_ / server.host;
+            for (const auto& token : tokens_in(read_optional(place / kTokenFile).value_or("")))
+                roster_.retire(znode::fingerprint_of(token), kTokenFile);
+            if (const auto login = super_login_in(read_optional(place / kZabctlFile).value_or("")); !login.empty())
+                roster_.retire(znode::fingerprint_of(login), kPasswordFile);
+        }
+        for (const auto& token : tokens_in(next.token)) roster_.unretire(znode::fingerprint_of(token));
+        roster_.unretire(znode::fingerprint_of(super_login_in(next.zabctl)));
+    }
+
+    /// What all members' bundles have in common, except for the roster.
+    [[nodiscard]] Result<Bundle> common_bundle(const std::string& ca) const {
+        const auto password = ZABD_TRY(read_super_password(directory_));
+        Bundle bundle{.ca = ca, .zabctl = zabctl_for_member(roster_.members(), password)};
         const auto source = ZABD_TRY(PropertiesText::read(directory_ / kSettingsFile));
         bundle.settings = ZABD_TRY(PropertiesText::parse(source.with_first_tenants(roster_.clients()), kSettingsFile));
         bundle.token = ZABD_TRY(read_required(directory_ / kTokenFile));
+        ZABD_TRY(check_token_file(directory_ / kTokenFile));
         bundle.store_environment = ZABD_TRY(store_environment(directory_, bundle.settings));
+        for (const auto& [holder, store] : key_stores_)
+            if (!store.is_revoked) bundle.issued += store.certificate.text;
         if (const auto digest = super_digest(password); bundle.settings.get(kSuperDigestKey) != digest)
-            return failure(ErrorKind::kBadConfig, fmt::format("{}: {} needs {}={} in {}", directory_.string(),
-                                                              kPasswordFile, kSuperDigestKey, digest, kSettingsFile));
+            return unusable(directory_, fmt::format("{} needs {}={} in {}. Or let --rotate make new secrets",
+                                                    kPasswordFile, kSuperDigestKey, digest, kSettingsFile));
+        for (const auto* key : {"ssl.crl", "ssl.quorum.crl"})
+            if (equal_but_for_case(source.get(key), "true") && !ca.contains("X509 CRL"))
+                return unusable(directory_ / kSettingsFile,
+                                fmt::format("with {}=true and no CRL, the members would refuse everybody. Append the "
+                                            "CRL to {}",
+                                            key, (directory_ / kCaFile).string()));
+        return bundle;
+    }
+
+    Result<void> add_members(const std::string& ca) {
+        auto bundle = ZABD_TRY(common_bundle(ca));
+        retire_secrets(bundle);
+        bundle.roster = roster_;
         for (const auto& [id, server] : roster_.members().servers) {
-            const auto place = directory_ / server.host;
-            const auto store =
-                ZABD_TRY(certificates_.key_store(place / kServerKeyFile, {.name = server.host, .is_host = true}));
+            const Path place = server.host;
             bundle.id = id;
-            bundle.key_store = store.text;
-            const auto now = current_time_line();
-            bundle.written = read_required(place / kWrittenFile).value_or(now);
-            const bool changed = ZABD_TRY(bundle.write(place));
-            if (changed) ZABD_TRY(write_file(place / kWrittenFile, std::max(now, bundle.written)));
-            report(place, wire::server_key(id), store, changed);
+            bundle.key_store = key_stores_.at(server.host).text;
+            bundle.written = read_required(directory_ / place / kWrittenFile).value_or("");
+            const auto differs = [&](const auto& file) {
+                return read_required(directory_ / place / file.first) != file.second;
+            };
+            const bool changes = std::ranges::any_of(bundle.files(), differs);
+            if (changes) bundle.written = std::max(current_time_line(), bundle.written);
+            for (auto& [name, text] : bundle.files()) ZABD_TRY(files_.add(place / name, std::move(text)));
+            report(server.host, wire::server_key(id), changes);
         }
         if (bundle.settings.get("zabd.archive.directory") == kLocalArchive &&
             bundle.settings.get("zabd.archive.store").empty())
@@ -166,20 +246,22 @@ private:
         return {};
     }
 
-    Result<void> write_client(const std::string& name, const std::string& ca) {
-        const auto place = directory_ / name;
-        const auto store = ZABD_TRY(certificates_.key_store(place / kClientKeyFile, {.name = name}));
-        ZABD_TRY(make_directory(place));
-        bool changed = ZABD_TRY(update_file(place / kClientKeyFile, store.text));
-        changed |= ZABD_TRY(update_file(place / kCaFile, ca));
-        changed |= ZABD_TRY(update_file(place / kZabctlFile, zabctl_for_client(roster_.members(), name)));
-        report(place, "client", store, changed);
+    Result<void> add_client(const std::string& name, const std::string& ca) {
+        const Path place = name;
+        bool changes = ZABD_TRY(files_.add(place / kClientKeyFile, key_stores_.at(name).text));
+        changes |= ZABD_TRY(files_.add(place / kCaFile, ca));
+        changes |= ZABD_TRY(files_.add(place / kZabctlFile, zabctl_for_client(roster_.members(), name)));
+        report(name, "client", changes);
         return {};
     }
 
-    void report(const Path& place, const std::string& role, const Certificates::KeyStore& store, bool changed) {
-        out_ << fmt::format("{} {}: {}, certificate valid until {}\n", changed ? "wrote" : "unchanged", place.string(),
-                            role, store.expiry);
+    void report(const std::string& holder, const std::string& role, bool changes) {
+        const auto& store = key_stores_.at(holder);
+        const auto expiry = fmt::gmtime(std::to_underlying(store.certificate.expires) / 1000);
+        report_ += fmt::format("{} {}: {}, certificate {}\n", changes ? "wrote" : "unchanged",
+                               (directory_ / holder).string(), role,
+                               store.is_revoked ? "revoked by a CRL. For another, add --new-key " + holder
+                                                : fmt::format("valid until {:%F}", expiry));
     }
 
     const InitOptions& options_;
@@ -188,6 +270,9 @@ private:
     std::ostream& out_;
     bool is_new_ = false;
     Roster roster_;
+    std::map<std::string, Certificates::KeyStore> key_stores_;  // by holder
+    DerivedFiles files_;
+    std::string report_;
     std::vector<std::string> advice_;  // printed last
 };
 

@@ -3,6 +3,8 @@
 #include "base/text.hpp"
 #include "net/tls/authority.hpp"
 #include "programs/setup/programs.hpp"
+#include "programs/setup/rotation.hpp"
+#include "programs/setup/secrets.hpp"
 #include "programs/setup/templates.hpp"
 #include "storage/backup/store/open.hpp"
 #include "storage/backup/store/remote_address.hpp"
@@ -12,6 +14,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 namespace zabd::setup {
@@ -29,6 +32,18 @@ std::unexpected<Error> occupied(const std::string& finding) {
 void report_kept(std::ostream& out, const Path& file, const std::set<std::string>& keys = {}) {
     out << fmt::format("kept {}, which differs from the bundle's{}. To replace it, remove it and join again\n",
                        file.string(), keys.empty() ? "" : printable(fmt::format(" in {}", fmt::join(keys, ", "))));
+}
+
+std::unexpected<Error> conflict(const Path& file, const std::string& what) {
+    return unusable(file, "has been changed on this machine, and the bundle changes " + what +
+                              ". Nothing was changed. Give it the bundle's value, or remove it, and join again");
+}
+
+/// The token file while a server learns a new token. zabctl sends the first.
+std::string both_tokens(const std::string& present, const std::string& offered) {
+    const auto known = tokens_in(present);
+    const auto next = tokens_in(offered).front();
+    return known.empty() || std::ranges::count(known, next) != 0 ? present : known.front() + "\n" + next + "\n";
 }
 
 Result<void> link_zabctl_for_root(std::ostream& out) {
@@ -62,6 +77,8 @@ Result<Installation> Installation::inspect(const Bundle& bundle, std::ostream& o
     ZABD_TRY(installation.choose_settings());
     ZABD_TRY(check_service(installation.settings_));
     ZABD_TRY(installation.check_unused());
+    ZABD_TRY(installation.choose_credentials());
+    ZABD_TRY(installation.check_change_of_ca());
     return installation;
 }
 
@@ -77,22 +94,90 @@ Result<void> Installation::choose_settings() {
     const auto example = ZABD_TRY(PropertiesText::parse(packaged_settings(), file));
     has_standalone_ = present.has_settings_of(example) && present.members().servers.empty();
     if (has_standalone_) return {};
-    if (present.has_settings_of(settings_)) {
-        settings_ = present;
-    } else if (!former_) {
-        return occupied(file.string() + " configures another server");
-    } else if (!present.has_settings_of(former_->settings)) {
-        report_kept(*out_, file, present.keys_differing_from(settings_));
-        settings_ = present;
+    if (former_) return follow_settings(present);
+    if (!present.has_settings_of(settings_)) return occupied(file.string() + " configures another server");
+    settings_ = present;
+    return {};
+}
+
+Result<void> Installation::follow_settings(PropertiesText present) {
+    const auto file = installed(kSettingsFile);
+    const bool is_edited = !present.has_settings_of(former_->settings);
+    const auto digest = settings_.get(kSuperDigestKey);
+    if (const auto own = present.get(kSuperDigestKey); own != digest && own == former_->settings.get(kSuperDigestKey))
+        present = ZABD_TRY(PropertiesText::parse(present.with_super_digest(digest), file));
+    const auto differing = present.keys_differing_from(settings_);
+    if (is_edited || differing.empty()) {
+        for (const auto& key : former_->settings.keys_differing_from(settings_))
+            if (differing.contains(key)) return conflict(file, printable(key));
+        if (!differing.empty()) report_kept(*out_, file, differing);
+        settings_ = std::move(present);
+        return {};
+    }
+    for (const auto* key : {"dataDir", "dataLogDir"})
+        if (differing.contains(key))
+            return failure(
+                ErrorKind::kBadConfig,
+                fmt::format("the bundle changes {}, but zabd join moves no data. See docs/operations.md", key));
+    settings_ = ZABD_TRY(PropertiesText::parse(settings_.with_members(present.members()), file));
+    return {};
+}
+
+Result<void> Installation::choose_credentials() {
+    const auto former = former_.value_or(Bundle{.store_environment = empty_store_environment()});
+    for (const auto& [name, text] :
+         {std::pair(kCaFile, &Bundle::ca), std::pair(kStoreFile, &Bundle::store_environment)}) {
+        const auto present = ZABD_TRY(read_optional(installed(name)));
+        ZABD_TRY(choose(name, present, former.*text, bundle_->*text));
+    }
+
+    const auto token = ZABD_TRY(read_optional(installed(kTokenFile)));
+    const bool was_interrupted = token == both_tokens(former.token, bundle_->token);
+    ZABD_TRY(choose(kTokenFile, token, was_interrupted ? token : former.token, bundle_->token));
+
+    const auto key_store = ZABD_TRY(read_optional(installed(kServerKeyFile)));
+    const auto offered = ZABD_TRY(tls::certificate_in(bundle_->key_store));
+    const auto present = tls::certificate_in(key_store);
+    const bool renews = present && present->key == offered.key && present->expires < offered.expires &&
+                        former.key_store != bundle_->key_store;
+    ZABD_TRY(choose(kServerKeyFile, key_store, renews ? key_store : former.key_store, bundle_->key_store));
+
+    const auto zabctl = ZABD_TRY(read_optional(installed(kZabctlFile)));
+    const auto auth_of = [](const std::string& text) { return text.empty() ? "" : "auth=" + super_login_in(text); };
+    return choose(kZabctlFile, auth_of(zabctl), auth_of(former.zabctl), auth_of(bundle_->zabctl));
+}
+
+Result<void> Installation::choose(const char* name, const std::string& present, const std::string& former,
+                                  const std::string& offered) {
+    if (present == offered) return {};
+    if (present.empty() || present == former) {
+        following_.insert(name);
+    } else if (former == offered) {
+        report_kept(*out_, installed(name));
     } else {
-        for (const auto* key : {"dataDir", "dataLogDir"})
-            if (present.get(key) != settings_.get(key))
-                return failure(
-                    ErrorKind::kBadConfig,
-                    fmt::format("the bundle changes {}, but zabd join moves no data. See docs/operations.md", key));
-        settings_ = ZABD_TRY(PropertiesText::parse(settings_.with_members(present.members()), file));
+        return conflict(installed(name), "it too");
     }
     return {};
+}
+
+/// The installed files stand for those of the other members, and of the clients.
+Result<void> Installation::check_change_of_ca() const {
+    const auto ca = ZABD_TRY(read_optional(installed(kCaFile)));
+    const auto key_store = ZABD_TRY(read_optional(installed(kServerKeyFile)));
+    const auto trusts = [](const std::string& trust_store, const std::string& holder) {
+        return tls::refusal_of(holder, trust_store, tls::Rigour::kIssuer).empty();
+    };
+    if (!trusts(ca, key_store) || ((!following_.contains(kCaFile) || trusts(bundle_->ca, key_store)) &&
+                                   (!following_.contains(kServerKeyFile) || trusts(ca, bundle_->key_store))))
+        return {};
+    return failure(ErrorKind::kBadConfig,
+                   "the bundle has another CA, which would cut this member off. Nothing was changed. Join all members "
+                   "with both CAs in ca.pem first, then with new certificates: docs/security.md#rotate-the-ca");
+}
+
+std::string Installation::replaced_super_login() const {
+    const auto login = former_ ? super_login_in(former_->zabctl) : "";
+    return login == super_login_in(bundle_->zabctl) ? "" : login;
 }
 
 Result<void> Installation::check_unused() const {
@@ -120,7 +205,7 @@ Result<bool> Installation::install() {
     const bool has_new_settings = ZABD_TRY(install_settings());
     const bool has_new_unit = ZABD_TRY(install_unit(settings_));
     if (has_new_unit) *out_ << "installed the service, which runs " << own_program("zabd").string() << '\n';
-    if (const auto copied = bundle_->write(kInstalledBundle); !copied) return std::unexpected(copied.error());
+    ZABD_TRY(bundle_->write(kInstalledBundle));
     return has_new_settings || has_new_unit;
 }
 
@@ -136,29 +221,37 @@ Result<void> Installation::retire_standalone() const {
 }
 
 Result<void> Installation::install_credentials() const {
-    const auto access = owner_.may_read();
-    ZABD_TRY(place(kCaFile, bundle_->ca, false, access));
-    ZABD_TRY(place(kTokenFile, bundle_->token, false, {0600, owner_.user, owner_.group}));
+    if (following_.contains(kCaFile)) ZABD_TRY(update(installed(kCaFile), bundle_->ca, owner_.may_read()));
+    if (following_.contains(kTokenFile)) ZABD_TRY(install_token());
+    if (following_.contains(kServerKeyFile))
+        ZABD_TRY(update(installed(kServerKeyFile), bundle_->key_store, owner_.may_read()));
+    if (!following_.contains(kZabctlFile)) return {};
+    const auto file = installed(kZabctlFile);
+    if (read_optional(file) == "") return update(file, bundle_->zabctl, {});
+    const auto present = ZABD_TRY(PropertiesText::read(file));
+    const auto auth = property_value("digest:" + super_login_in(bundle_->zabctl));
+    return update(file, present.with("auth", "auth=" + auth + "\n"), {});
+}
 
-    const auto offered = ZABD_TRY(tls::certificate_in(bundle_->key_store));
-    const auto present = tls::certificate_in(read_optional(installed(kServerKeyFile)).value_or(""));
-    const bool renews = present && present->public_key == offered.public_key && present->expiry < offered.expiry &&
-                        read_optional(installed(kCaFile)) == bundle_->ca;
-    ZABD_TRY(place(kServerKeyFile, bundle_->key_store, renews, access));
-
-    if (is_present(installed(kZabctlFile)) == false) return update(installed(kZabctlFile), bundle_->zabctl, {});
-    const auto ours = ZABD_TRY(PropertiesText::read(installed(kZabctlFile)));
-    const auto bundled = ZABD_TRY(PropertiesText::parse(bundle_->zabctl, kZabctlFile));
-    if (ours.get("auth") != bundled.get("auth")) report_kept(*out_, installed(kZabctlFile));
-    return {};
+Result<void> Installation::install_token() const {
+    const auto file = installed(kTokenFile);
+    const Access access{0600, owner_.user, owner_.group};
+    const auto present = ZABD_TRY(read_optional(file));
+    if (former_ && !service_process().empty()) {
+        ZABD_TRY(write_file(file, present.empty() ? bundle_->token : both_tokens(present, bundle_->token), access));
+        if (auto accepted = await_token(*bundle_, tokens_in(bundle_->token).front()); !accepted) {
+            ZABD_TRY(write_file(file, former_->token, access));
+            return accepted;
+        }
+    }
+    return update(file, bundle_->token, access);
 }
 
 Result<void> Installation::install_store_environment() const {
-    const auto& text = bundle_->store_environment;
     const auto file = installed(kStoreFile);
-    if (!former_ || text == former_->store_environment || read_optional(file) != former_->store_environment)
-        return place(kStoreFile, text, false, owner_.may_read());
-    return update_checked(file, text, &Installation::check_store_environment);
+    if (!following_.contains(kStoreFile)) return {};
+    if (!former_ || read_optional(file) == "") return update(file, bundle_->store_environment, owner_.may_read());
+    return update_checked(file, bundle_->store_environment, &Installation::check_store_environment);
 }
 
 /// Credentials replace others only if they reach the bucket, and have the same password for its encryption.
@@ -181,9 +274,12 @@ Result<void> Installation::check_store_environment(const Path& draft) const {
 
 Result<bool> Installation::install_settings() const {
     const auto file = installed(kSettingsFile);
-    if (read_optional(file) == settings_.text()) return false;
+    const auto present = PropertiesText::read(file).value_or(PropertiesText());
+    if (present.text() == settings_.text()) return false;
     ZABD_TRY(update_checked(file, settings_.text(), &Installation::check_settings));
-    return true;
+    // The ensemble has told a running server of the new password.
+    return replaced_super_login().empty() ||
+           present.with_super_digest(settings_.get(kSuperDigestKey)) != settings_.text();
 }
 
 Result<void> Installation::check_settings(const Path& draft) const {
@@ -217,14 +313,6 @@ Result<void> Installation::allow_founding() {
     ZABD_TRY(update(installed(kSettingsFile), settings_.text(), owner_.may_read()));
     ZABD_TRY(make_directory(layout().home(), owner_.may_write()));
     ZABD_TRY(write_file(layout().file(storage::SideFile::kFounder), "", owner_.may_write()));
-    return {};
-}
-
-Result<void> Installation::place(const char* name, const std::string& text, bool may_replace,
-                                 const Access& access) const {
-    const auto present = ZABD_TRY(read_optional(installed(name)));
-    if (present.empty() || may_replace) return update(installed(name), text, access);
-    if (present != text) report_kept(*out_, installed(name));
     return {};
 }
 

@@ -1,8 +1,8 @@
 // Puts a bundle's files in place on its machine.
 //
-// Rules     Keys, secrets and data are never replaced. A certificate is, by one for the same key that expires later.
-//           zoo.cfg and store.env follow the bundle until somebody edits them on the machine; the copy of the last bundle
-//           in /etc/zabd/bundle tells. The data of the package's standalone server are set aside.
+// Rules     A file follows the bundle until somebody edits it on the machine; the copy of the last bundle in
+//           /etc/zabd/bundle tells. If both have changed, the join fails. So does a change of the CA that would cut this
+//           member off. Data are never replaced; those of the package's standalone server are set aside.
 // Order     That copy is written last, and every step may be repeated.
 #pragma once
 
@@ -12,6 +12,8 @@
 
 #include <optional>
 #include <ostream>
+#include <set>
+#include <string>
 
 namespace zabd::setup {
 
@@ -23,6 +25,9 @@ public:
     /// The zoo.cfg that install() leaves. The server lines of an installed one stay.
     [[nodiscard]] const PropertiesText& settings() const { return settings_; }
     [[nodiscard]] storage::Layout layout() const;
+
+    /// "super:PASSWORD" of the last bundle, if this one has another. Otherwise empty.
+    [[nodiscard]] std::string replaced_super_login() const;
 
     /// Returns whether a running server needs a restart.
     Result<bool> install();
@@ -42,21 +47,27 @@ private:
     Installation(const Bundle& bundle, std::ostream& out) : bundle_(&bundle), out_(&out), settings_(bundle.settings) {}
 
     Result<void> choose_settings();
+    Result<void> follow_settings(PropertiesText present);
+    Result<void> choose_credentials();
+    Result<void> choose(const char* name, const std::string& present, const std::string& former,
+                        const std::string& offered);
+    Result<void> check_change_of_ca() const;
     Result<void> check_unused() const;
     Result<void> retire_standalone() const;
     Result<void> install_credentials() const;
+    Result<void> install_token() const;
     Result<void> install_store_environment() const;
     Result<void> check_store_environment(const Path& draft) const;
     Result<bool> install_settings() const;
     Result<void> check_settings(const Path& draft) const;
     Result<void> update_checked(const Path& file, const std::string& text, Check check) const;
-    Result<void> place(const char* name, const std::string& text, bool may_replace, const Access& access) const;
     Result<void> update(const Path& file, const std::string& text, const Access& access) const;
 
     const Bundle* bundle_;
     std::ostream* out_;
     PropertiesText settings_;
     std::optional<Bundle> former_;
+    std::set<std::string> following_;  // the files that get the bundle's text; of zabctl.conf, its login
     bool has_standalone_ = false;
     ServiceUser owner_;
 };

@@ -9,6 +9,7 @@
 #include "net/listening_sockets.hpp"
 #include "programs/setup/ensemble_admin.hpp"
 #include "programs/setup/installation.hpp"
+#include "programs/setup/rotation.hpp"
 #include "server/system/role_query.hpp"
 #include "storage/backup/listing.hpp"
 #include "storage/backup/store/open.hpp"
@@ -28,7 +29,6 @@ using core::JoinFacts;
 using core::JoinStep;
 
 constexpr std::chrono::seconds kSyncWait{60};
-constexpr auto kRunDirectory = "/run/zabd-join";
 constexpr auto kOutdatedMark = "/run/zabd-join/outdated";  // has the id of the process that needs a restart
 constexpr auto kJoinedMark = "/etc/zabd/bundle/joined";
 
@@ -172,7 +172,13 @@ private:
     }
 
     Result<void> finish() {
-        const auto members = current_members();
+        auto members = current_members();
+        if (!members && server::ask_role(config_.data_dir)) {
+            members = current_members();
+            if (!members)
+                return failure(ErrorKind::kIo, name() + " serves, but not root's zabctl: " + members.error().where +
+                                                   "\nAfter a rotation, join with the current bundle");
+        }
         if (!members) {
             out_ << name() << " runs, and waits for the other members. Join the next one.\n"
                  << "If none is left, `zabctl status` names the cause. Fix it, and run `zabd join` again to finish.\n";
@@ -184,8 +190,14 @@ private:
             if (members->servers.at(bundle_.id).observer == bundle_.server().observer)
                 ZABD_TRY(write_file(kJoinedMark, ""));
         }
+        ZABD_TRY(share_super_password(bundle_));
         ZABD_TRY(protect_clients(bundle_.roster.clients(), out_));
-        ZABD_TRY(test_archive());
+        if (const auto recorded = record_certificates(bundle_, *members); !recorded)
+            out_ << "The ensemble does not list all certificates yet, as during an upgrade: " << recorded.error().where
+                 << '\n';
+        const auto archived = test_archive();
+        ZABD_TRY(revoke_retired(bundle_, *members, out_));
+        ZABD_TRY(archived);
         ZABD_TRY(print_status(out_));
         out_ << name() << " has joined.\n" << advice_;
         warn_of_forgotten(*members);
@@ -247,6 +259,9 @@ Result<void> join(const Path& bundle_directory, std::ostream& out) {
 
     auto installation = ZABD_TRY(Installation::inspect(bundle, out));
     ZABD_TRY(check_own_host(bundle, installation.settings()));
+    if (const auto login = installation.replaced_super_login();
+        !login.empty() && !service_process().empty() && has_history(installation.layout()))
+        ZABD_TRY(introduce_super_password(bundle, installation.settings().members(), login));
     const bool changed = ZABD_TRY(installation.install());
     if (changed) ZABD_TRY(write_file(kOutdatedMark, service_process()));
     auto config = ZABD_TRY(config::read_config(Path(kConfigDirectory) / kSettingsFile));

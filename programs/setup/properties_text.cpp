@@ -73,6 +73,10 @@ std::string PropertiesText::with_members(const wire::EnsembleLines& members) con
     return with(kMemberKeys, lines_text_of(members));
 }
 
+std::string PropertiesText::with_super_digest(const std::string& digest) const {
+    return with(RE2::QuoteMeta(kSuperDigestKey).c_str(), fmt::format("{}={}\n", kSuperDigestKey, digest));
+}
+
 std::string PropertiesText::with_first_tenants(const std::set<std::string>& names) const {
     std::vector first(names.begin(), names.end());
     first.resize(std::min(first.size(), config::kFirstTenantsMax));  // a join adds the others

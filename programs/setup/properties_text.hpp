@@ -13,6 +13,8 @@
 
 namespace zabd::setup {
 
+inline constexpr auto kSuperDigestKey = "DigestAuthenticationProvider.superDigest";
+
 class PropertiesText {
 public:
     /// `name` is for errors.
@@ -32,6 +34,7 @@ public:
     [[nodiscard]] std::string with(const char* keys, std::string_view lines) const;
     [[nodiscard]] std::string with_members(const wire::EnsembleLines& members) const;
     [[nodiscard]] std::string with_first_tenants(const std::set<std::string>& names) const;
+    [[nodiscard]] std::string with_super_digest(const std::string& digest) const;
 
 private:
     std::string text_;

@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "znode/credential.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -55,6 +56,8 @@ Result<Roster> Roster::parse(const PropertiesText& file) {
         if (const auto id = id_after("removed.", key)) roster.removed_[*id] = value;
         if (const auto id = id_after("replaces.", key), former = wire::parse_server_number(value); id && former)
             roster.predecessors_[*id] = *former;
+        if (std::string_view rest = key; take_until(".", rest) == "retired" && znode::is_fingerprint(rest))
+            roster.retired_.emplace(rest, value);
     }
     const auto clients = file.get("clients");
     for (const auto client : wire::list_items(clients)) ZABD_TRY(roster.add_client(std::string(client)));
@@ -72,6 +75,8 @@ std::string Roster::text() const {
     for (const auto& [id, host] : removed_) text += fmt::format("removed.{}={}\n", std::to_underlying(id), host);
     for (const auto& [id, former] : predecessors_)
         text += fmt::format("replaces.{}={}\n", std::to_underlying(id), std::to_underlying(former));
+    if (!retired_.empty()) text += "\n# The fingerprints of replaced secrets and keys. zabd join revokes them.\n";
+    for (const auto& [fingerprint, holder] : retired_) text += fmt::format("retired.{}={}\n", fingerprint, holder);
     return text + fmt::format("\n# The applications. Each has a certificate and a tenant of its name.\nclients={}\n",
                               fmt::join(clients_, ","));
 }

@@ -30,9 +30,12 @@ public:
     /// With their hosts.
     [[nodiscard]] const std::map<ServerId, std::string>& removed() const { return removed_; }
     [[nodiscard]] const std::set<std::string>& clients() const { return clients_; }
+    /// The fingerprints of replaced secrets and keys, which a join revokes. With the secret's file, or the key's holder.
+    [[nodiscard]] const std::map<std::string, std::string>& retired() const { return retired_; }
     [[nodiscard]] bool is_founder(ServerId id) const { return id <= last_founder_; }
     /// The one of `running` that `id` replaces, also by way of others that have never joined.
     [[nodiscard]] std::optional<ServerId> predecessor_among(const wire::EnsembleLines& running, ServerId id) const;
+    [[nodiscard]] std::optional<ServerId> id_of(const std::string& host) const;
     /// Whether these are the current members or the founders, in any order.
     [[nodiscard]] bool has_hosts(const std::vector<std::string>& hosts) const;
 
@@ -43,9 +46,10 @@ public:
     /// Takes back the last removal of this host, which keeps its id. Its successor becomes a further member.
     Result<void> reinstate(const std::string& host);
     Result<void> add_client(const std::string& name);
+    void retire(const std::string& fingerprint, const std::string& holder) { retired_.emplace(fingerprint, holder); }
+    void unretire(const std::string& fingerprint) { retired_.erase(fingerprint); }
 
 private:
-    [[nodiscard]] std::optional<ServerId> id_of(const std::string& host) const;
     [[nodiscard]] Result<ServerId> last_removed(const std::string& host) const;
     Result<void> insert(ServerId id, const std::string& host);
 
@@ -55,6 +59,7 @@ private:
     std::map<ServerId, std::string> removed_;
     std::map<ServerId, ServerId> predecessors_;
     std::set<std::string> clients_;
+    std::map<std::string, std::string> retired_;
 };
 
 }  // namespace zabd::setup

@@ -35,6 +35,10 @@ ssl.quorum.trustStore.location=/etc/zabd/ca.pem
 DigestAuthenticationProvider.superDigest={}
 zabd.admin.operatorTokenFile=/etc/zabd/operator-token
 
+# To offer the admin UI to people with tokens of their own, over HTTPS on port 8080:
+#admin.serverAddress=0.0.0.0
+#admin.forceHttps=true
+
 # HTTPS for the applications' certificates: a team sees its own locks, sessions and past there.
 zabd.admin.teamPort=2282
 
@@ -69,14 +73,14 @@ std::string connection_string(const wire::EnsembleLines& members) {
     return text;
 }
 
+std::string zabctl_for_login(const wire::EnsembleLines& members, const std::string& auth) {
+    return fmt::format("server={}\ntls-ca=/etc/zabd/ca.pem\ntls-cert=/etc/zabd/server.pem\nauth={}\n",
+                       connection_string(members), property_value(auth));
+}
+
 std::string zabctl_for_member(const wire::EnsembleLines& members, const std::string& super_password) {
-    return fmt::format(
-        "# zabctl as the super user, with this member's certificate. zabd join updates the list of servers.\n"
-        "server={}\n"
-        "tls-ca=/etc/zabd/ca.pem\n"
-        "tls-cert=/etc/zabd/server.pem\n"
-        "auth=digest:super:{}\n",
-        connection_string(members), property_value(super_password));
+    return "# zabctl as the super user, with this member's certificate. zabd join updates the list of servers.\n" +
+           zabctl_for_login(members, "digest:super:" + super_password);
 }
 
 std::string zabctl_for_client(const wire::EnsembleLines& members, const std::string& name) {

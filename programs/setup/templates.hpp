@@ -18,6 +18,8 @@ namespace zabd::setup {
 
 /// The members' TLS ports, for a client.
 [[nodiscard]] std::string connection_string(const wire::EnsembleLines& members);
+/// With a member's certificate.
+[[nodiscard]] std::string zabctl_for_login(const wire::EnsembleLines& members, const std::string& auth);
 [[nodiscard]] std::string zabctl_for_member(const wire::EnsembleLines& members, const std::string& super_password);
 [[nodiscard]] std::string zabctl_for_client(const wire::EnsembleLines& members, const std::string& name);
 

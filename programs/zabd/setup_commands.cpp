@@ -52,6 +52,10 @@ struct InitCommand {
         add_word(app, "--reinstate", "HOST", options.reinstated,
                  "Take back the removal or replacement of a member that is still in the ensemble")
             ->excludes(add);
+        app.add_flag("--rotate", options.rotate, "Replace the operator's token and the super user's password");
+        add_word(app, "--new-key", "NAME", options.new_keys,
+                 "Replace the private key of a member or an application; may be repeated")
+            ->allow_extra_args(false);
         add_word(app, "--directory", "DIR", options.directory,
                  "Where the keys and the bundles are kept (default: zabd-ensemble)");
         declare_certificate_options(app, options.certificates);

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 import harness
+from credential_records import fingerprint
 from test_zabctl import binary
 from waiting import SECONDS
 
@@ -18,6 +19,7 @@ HOSTS = "zk1.example.org 192.0.2.2 2001:db8::3"
 @pytest.fixture
 def home(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("RES_OPTIONS", "attempts:0")     # asks no name server for the names of addresses
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         monkeypatch.delenv(name)
     return tmp_path / "zabd-ensemble"
@@ -36,7 +38,19 @@ def init(words="", **environment):
 
 def files(home):
     return {str(file.relative_to(home)): file.read_text() for file in home.rglob("*")
-            if file.is_file() and file.suffix != ".tmp" and file.name != "written"}
+            if file.is_file() and file.suffix != ".tmp" and file.stem != "written"}
+
+
+def refused(words, reason):
+    done = attempt(words)
+    assert done.returncode == 2 and reason in done.stderr, done.stdout + done.stderr
+
+
+def crl_command(home, *revoked):
+    """Prints a CRL of the directory's CA."""
+    authority = f"openssl ca -config crl.cnf -cert {home}/ca.pem -keyfile {home}/ca.key"
+    return "; ".join([r"printf '[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n' >crl.cnf", ": >index",
+                      *(f"{authority} -revoke {home}/{file}" for file in revoked), f"{authority} -gencrl -crldays 1"])
 
 
 def is_valid(file, options):
@@ -96,7 +110,7 @@ def test_a_renewal_changes_only_the_certificates(home):
     before = files(home)
     init("--renew")
     changed = {name: text for name, text in files(home).items() if text != before[name]}
-    assert sorted(changed) == ["a/server.pem", "app/client.pem"]
+    assert "PRIVATE" not in changed.pop("a/issued.pem") and sorted(changed) == ["a/server.pem", "app/client.pem"]
     for name, text in changed.items():
         assert text.partition("END PRIVATE")[0] == before[name].partition("END PRIVATE")[0]
         harness.run("openssl", "x509", "-in", home / name, "-checkend", str(364 * 86400))
@@ -119,6 +133,65 @@ def test_an_intermediate_ca_of_ones_own(home, tmp_path, algorithm):
     assert "not the certificate of a CA" in attempt(f"x --directory other --ca {home}/a/server.pem").stderr
 
 
+@pytest.mark.parametrize("key, extension, root, reason", [
+    ("rsa:2048", "-addext keyUsage=keyCertSign", "", "the CA CN=own lacks its root"),
+    ("rsa:2048", "", "root.pem", "does not include key usage"),
+    ("rsa:1024", "-addext keyUsage=keyCertSign", "root.pem", "too weak")])
+def test_a_ca_that_standard_clients_refuse_is_not_taken(home, key, extension, root, reason):
+    harness.run("bash", "-ec", f"""request='openssl req -x509 -nodes -days 30'
+        $request -newkey rsa:2048 -addext keyUsage=keyCertSign -subj /CN=root -keyout root.key -out root.pem
+        $request -newkey {key} {extension} -subj /CN=own -keyout own.key -out own.pem -CA root.pem -CAkey root.key
+        cat own.pem {root} >given.pem""")
+    refused("a --ca given.pem --ca-key own.key", reason)
+    assert files(home) == {}
+
+    init("a")       # an ensemble that has such a CA already can still renew
+    os.replace("given.pem", home / "ca.pem")
+    assert "standard TLS clients refuse" in init("--renew --ca-key own.key")
+
+
+def test_a_member_that_is_named_by_address_gets_the_name_of_that_address(home):
+    init("127.0.0.1")
+    assert is_valid(home / "127.0.0.1/server.pem", "-verify_ip 127.0.0.1 -verify_hostname localhost")
+
+
+@pytest.mark.parametrize("saved", [">>zabd-ensemble/ca.pem", "| sed 's/$/\\r/' >zabd-ensemble/crl.pem",
+                                   "| openssl crl -outform DER >zabd-ensemble/leak.crl"])
+def test_a_crl_reaches_every_trust_store_and_a_renewal_does_not_undo_it(home, saved):
+    init("a --client shop --client mail")
+    harness.run("bash", "-ec", f"{crl_command(home, 'mail/client.pem')} {saved}")
+    for words in ("", "--renew", "--add b"):
+        assert "mail: client, certificate revoked by a CRL" in init(words)
+        assert is_valid(home / "a/server.pem", "-crl_check") and is_valid(home / "shop/client.pem", "-crl_check")
+        assert not is_valid(home / "mail/client.pem", "-crl_check")
+    init("--new-key mail")
+    assert is_valid(home / "mail/client.pem", "-crl_check") and files(home / "b")["ca.pem"].count("BEGIN X509 CRL") == 1
+
+
+@pytest.mark.parametrize("change, reason", [
+    ("echo ssl.crl=true >>zoo.cfg", "would refuse everybody"),
+    ("echo revoked >leak.crl", "has no CRL"),
+    (f"{crl_command('.')} | head -3 >crl.pem", "truncated"),
+    (f"{crl_command('../other')} >foreign.crl", "none of the trusted CAs"),
+    (f"{crl_command('.', 'a/server.pem')} >leak.crl", "--new-key a"),
+    ("echo short >operator-token", "is not a token"),
+    ("echo >super-password", "must have one line"),
+    ("echo ZABD_CRYPT_PASSWORD=other >>store.env", "than archive-password"),
+    ("cp ../other/ca.key .", "not in ca.pem"),
+    ("cp ../other/ca.* .", "the members would refuse it"),
+    ("cp b/server.pem a", "not for the host a"),
+    ("cp app/client.pem a/server.pem", "not for the host a"),
+    *[(f"echo '# mine' >>{name}", f"{name}: has been edited")
+      for name in ("a/ca.pem", "a/operator-token", "b/zoo.cfg", "b/store.env", "app/ca.pem", "app/zabctl.conf")]])
+def test_a_file_that_would_not_be_in_force_is_refused(home, change, reason):
+    init("a b --archive crypt+s3://bucket/zk")
+    init("a --directory other")
+    harness.run("bash", "-ec", change, cwd=home)
+    before = files(home)
+    refused("", reason)
+    assert files(home) == before
+
+
 def test_edits_and_credentials_reach_the_bundles(home):
     assert "own disks" in init("a")
     (home / "zoo.cfg").write_text((home / "zoo.cfg").read_text() + "maxClientCnxns=0", "utf-8-sig", newline="\r\n")
@@ -136,7 +209,7 @@ def test_edits_and_credentials_reach_the_bundles(home):
     ("a:2181", "without a port"), ("root@a", "not a host"), ("../a", "not a host"), ("0.0.0.0", "not a host"),
     ("10.0.0.256", "not a host"), ("localhost b c", "loopback"), ("a --client a", "cannot name"),
     ("a --client ../x", "cannot name"), ("a --archive backups", "absolute"), ("a --archive /tmp/zk", "cannot see"),
-    ("a --archive gs://bucket", "rclone config")])
+    ("a --archive gs://bucket", "rclone config"), ("a --rotate", "has no ensemble")])
 def test_a_wrong_first_command_writes_nothing(home, words, error):
     done = attempt(words)
     assert done.returncode == 2 and error in done.stderr and not home.exists()
@@ -144,7 +217,8 @@ def test_a_wrong_first_command_writes_nothing(home, words, error):
 
 @pytest.mark.parametrize("words, error", [
     ("a b x", "other members"), ("--add d --replace x", "x is not a member"), ("--add b --replace b", "only zabd join"),
-    ("--add app", "is a client"), ("--client operator-token", "cannot name")])
+    ("--add app", "is a client"), ("--client operator-token", "cannot name"),
+    ("--rotate --new-key x", "neither a member nor a client")])
 def test_a_wrong_change_changes_nothing(home, words, error):
     init("a b c")
     before = files(home)
@@ -214,3 +288,18 @@ def test_a_killed_run_is_finished_by_the_next(home, tmp_path):
         init(words)
         assert before.items() <= files(directory).items() and is_valid(directory / "a/server.pem", "")
     assert call > 20
+
+
+def test_a_killed_rotation_forgets_no_former_secret(home, tmp_path):
+    init("a")
+    for call in itertools.count(1):
+        former = files(home / "a")
+        attempt(f"--rotate --directory {home}",
+                LD_PRELOAD=os.environ["ZABD_INTERRUPTING_SHIM"], ZABD_INTERRUPT_BELOW=str(home),
+                ZABD_INTERRUPT_AT=str(call), ZABD_INTERRUPT_MARK=f"mark-{call}", ZABD_INTERRUPT_BY="kill")
+        if not (tmp_path / f"mark-{call}").exists():
+            break
+        init("--rotate")
+        for secret in (former["operator-token"].strip(), former["zabctl.conf"].partition("digest:")[2].strip()):
+            assert f"retired.{fingerprint(secret)}=" in files(home)["a/ensemble.conf"]
+    assert call > 10

@@ -3,6 +3,7 @@
 tests/install/test_join.py has real machines.
 """
 
+import contextlib
 import json
 import pathlib
 import re
@@ -48,11 +49,11 @@ JOIN = "zabd join zabd-ensemble/localhost"
 
 class Machine:
     def __init__(self, holder):
-        self._first = pathlib.Path(f"/proc/{holder}/task/{holder}/children").read_text().strip()
+        self.process = pathlib.Path(f"/proc/{holder}/task/{holder}/children").read_text().strip()
 
     def attempt(self, commands):
         script = f"export PATH=/opt:/usr/local/sbin:/usr/sbin:/usr/bin HOME=/root; cd; bash -ec {shlex.quote(commands)}"
-        return subprocess.run(["nsenter", "--target", self._first, "--mount", "--net", "--pid", "sh", "-c", script],
+        return subprocess.run(["nsenter", "--target", self.process, "--mount", "--net", "--pid", "sh", "-c", script],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               timeout=2 * SECONDS)
 
@@ -77,19 +78,25 @@ def advice_in(printed):
     return command
 
 
-@pytest.fixture
-def machine(tmp_path):
+@contextlib.contextmanager
+def booted(directory):
     if subprocess.run([*UNSHARE, "grep", "-q", "overlay", "/proc/filesystems"], capture_output=True).returncode != 0:
         pytest.skip("needs root, namespaces and overlayfs")
-    (tmp_path / "layers").mkdir()
-    (tmp_path / "systemctl").write_text(SYSTEMCTL)
-    with subprocess.Popen([*UNSHARE, "bash", "-ec", BOOT, "boot", harness.zabd_binary(), binary()], cwd=tmp_path,
+    (directory / "layers").mkdir(parents=True)
+    (directory / "systemctl").write_text(SYSTEMCTL)
+    with subprocess.Popen([*UNSHARE, "bash", "-ec", BOOT, "boot", harness.zabd_binary(), binary()], cwd=directory,
                           stdout=subprocess.PIPE) as holder:
         try:
             assert holder.stdout.readline() == b"ready\n"
             yield Machine(holder.pid)
         finally:
             holder.kill()
+
+
+@pytest.fixture
+def machine(tmp_path):
+    with booted(tmp_path) as running:
+        yield running
 
 
 def test_tenants_come_with_the_bundles_and_do_not_come_back(machine):

@@ -102,7 +102,7 @@ def test_the_life_of_an_ensemble(tmp_path, download):
         print(f"set up from the {download} with {lines} lines in {time.monotonic() - began:.0f} s")
         assert lines <= 12
         assert "waits for the other" in first and "all 3 servers serve" in last and "warning" not in first + last
-        site.type(block("production.md#4-connect"))
+        site.type(block("production.md#4-connect", having="zabctl"))
         site[1].type(f"{as_app(site[1])} create /app/kept precious; ! {as_app(site[1])} create /outside")
         assert next(bucket.objects.glob("*.base*")).read_bytes().startswith(b"RCLONE")
         with lasting_session(site):
@@ -166,7 +166,10 @@ def test_joins_at_once_again_and_with_changes(copied):
     assert "systemctl restart zabd" not in member.type(f"systemctl restart zabd; {join}")
     refused(member, "zabd join stale", "older than the installed one")
     member.type(f"echo maxClientCnxns=200 >>{CONFIGURATION}")
-    assert f"kept {CONFIGURATION}" in join_with("maxClientCnxns=300")
+    assert f"kept {CONFIGURATION}" in member.type(join)
+    with pytest.raises(CommandFailed, match="the bundle changes maxClientCnxns"):
+        join_with("maxClientCnxns=300")
+    join_with("maxClientCnxns=100")
     assert member.file(CONFIGURATION).read_text().endswith("=200\n")
     printed = member.type(f"sed -i /^zabd.archive.directory/d {CONFIGURATION}; {join}")     # as for a rollback
     assert "the bundle's in maxClientCnxns, zabd.archive.directory." in printed and "makes no backups" in printed
