@@ -123,9 +123,12 @@ class Authority:
     def revoke(self, issued: Certificate) -> None:
         self._as_authority("-revoke", issued.certificate)
 
-    def revocation_list(self, form: str = "PEM") -> bytes:
+    def revocation_list(self, form: str = "PEM", days: float = 30) -> bytes:
+        """`days` below 0: it expired so many days ago."""
         made, converted = self._directory / "crl.pem", self._directory / "crl"
-        self._as_authority("-gencrl", "-out", made)
+        now = datetime.datetime.now(datetime.timezone.utc)
+        begin, end = ((now + datetime.timedelta(days=at)).strftime("%Y%m%d%H%M%SZ") for at in (min(2 * days, 0), days))
+        self._as_authority("-gencrl", "-crl_lastupdate", begin, "-crl_nextupdate", end, "-out", made)
         openssl("crl", "-in", made, "-outform", form, "-out", converted)
         return converted.read_bytes()
 

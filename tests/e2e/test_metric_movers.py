@@ -271,9 +271,12 @@ def test_a_remote_client(meter, tmp_path):
 
 
 @moves("""max_file_descriptor_count process_max_fds zabd_memory_max_bytes zabd_tree_memory_max_bytes
-    zabd_certificate_expiry_timestamp_seconds""")
-def test_other_settings(start, meter, certificates: Certificates):
-    server = start(secure_settings(certificates))
+    zabd_certificate_expiry_timestamp_seconds zabd_crl_expiry_timestamp_seconds""")
+def test_other_settings(start, meter, certificates: Certificates, tmp_path):
+    ca, trusted = certificates.authority, tmp_path / "trusted.pem"
+    trusted.write_bytes(ca.certificate.read_bytes() + ca.revocation_list())
+    server = start(secure_settings(certificates, **{"ssl.trustStore.location": str(trusted)}))
+    trusted.write_bytes(ca.certificate.read_bytes() + ca.revocation_list(days=20))
     renewed = certificates.authority.issue("renewed", hosts=["localhost"], days=20)
     server.write_config(**{"zabd.memoryMaxMiB": 199, "ssl.keyStore.location": renewed.pem})
     server.use_limits("--nofile=999")
