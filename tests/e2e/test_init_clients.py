@@ -44,7 +44,8 @@ class Site:
 def site(request, tmp_path_factory):
     directory = tmp_path_factory.mktemp("site")
     with booted(directory) as machine:
-        machine.type(f"ip address add {ADDRESS}/32 dev lo; echo {ADDRESS} {NAME} >hosts; mount --bind hosts /etc/hosts\n"
+        machine.type(f"ip address add {ADDRESS}/32 dev lo\n"
+                     f"echo {ADDRESS} {NAME} >hosts; mount --bind hosts /etc/hosts\n"
                      f"zabd init {request.param}; zabd join zabd-ensemble/{request.param}\n"
                      f"cd zabd-ensemble; {blocks('bundles.md#connect-with-a-bundle')[0]}")
         yield Site(machine, request.param, directory)

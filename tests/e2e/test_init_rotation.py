@@ -56,7 +56,8 @@ def test_secrets_that_are_replaced_by_hand_are_in_force(member):
     former, process = Secrets(member), member.type("cat /run/pid")
     member.type("cp -r zabd-ensemble backup; echo maxClientCnxns=99 >>/etc/zabd/zoo.cfg\n"
                 "(setsid zabctl watch /shop; echo ended) >watching 2>&1 &")
-    member.type(r"printf 'a-token-of-my-own\r\n' >zabd-ensemble/operator-token; echo mine >zabd-ensemble/super-password")
+    member.type(r"printf 'a-token-of-my-own\r\n' >zabd-ensemble/operator-token")
+    member.type("echo mine >zabd-ensemble/super-password")
     digest = re.search(r"superDigest=(\S+)", member.attempt("zabd init").stdout)[1]
     member.type(f"sed -i 's|superDigest=.*|superDigest={digest}|' zabd-ensemble/zoo.cfg; zabd init")
     assert "restart" not in member.type(JOIN) and member.type("cat /run/pid") == process
@@ -64,7 +65,8 @@ def test_secrets_that_are_replaced_by_hand_are_in_force(member):
     eventually(lambda: "revoked" in member.type("cat watching"))
     member.type("grep -q maxClientCnxns=99 /etc/zabd/zoo.cfg; systemctl stop zabd; zabd join")
     assert all(Secrets(member).work_at(member)) and not any(former.work_at(member))
-    assert not re.search(f"{former.token}|{former.password}|my-own", member.type("cat /run/log /var/lib/zabd/audit.log"))
+    logs = member.type("cat /run/log /var/lib/zabd/audit.log")
+    assert not re.search(f"{former.token}|{former.password}|my-own", logs)
 
     member.type("cp backup/{super-password,zoo.cfg} zabd-ensemble; zabd init")
     refused(member, JOIN, "has been revoked")
