@@ -337,6 +337,10 @@ HttpEndpoint advertised_endpoint(const Context& context, const client::Host& ser
     const auto tls = context.client_options().tls;
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";
+    const bool is_exposed = !endpoint.tls && !endpoint.loopback_only && !is_loopback(server.name);
+    if (tls && is_exposed && endpoint.token && endpoint.token->is_identity())
+        throw http_failure(kCannotConnect, endpoint,
+                           "has no TLS, so the token was not sent. Set admin.forceHttps there, or name it with --http");
     return endpoint;
 }
 

@@ -11,10 +11,11 @@ from kazoo.exceptions import AuthFailedError, KazooException, NoAuthError
 
 import credential_records as records
 import harness
+import namespaces
 import wire
 from admin import OPERATOR, admin_server
 from clients.programs import Program, require
-from secured import written, zabctl
+from secured import secure_port, secure_settings, written, zabctl
 from waiting import SECONDS, eventually
 from wire import Op
 
@@ -182,6 +183,17 @@ def test_the_variable_goes_to_the_client_port_only_where_it_is_meant(server, tok
     assert code == 0 and "token:" not in printed and "ZABD_TOKEN is not sent" in printed
     assert "token:" in zabctl(elsewhere, "whoami", ZABD_TOKEN_FILE=written(tmp_path / "token", token.text))[1]
     assert zabctl(server.address, "ls", "/zookeeper/quota", ZABD_TOKEN="that-of-another-member") == (0, "[]\n")
+
+
+@pytest.mark.skipif(not namespaces.available(), reason="needs a network namespace")
+def test_zabctl_with_tls_sends_no_token_to_a_plaintext_endpoint_elsewhere(certificates, tmp_path):
+    settings = {**secure_settings(certificates), "admin.serverAddress": "0.0.0.0"}
+    with namespaces.namespace(), admin_server(tmp_path, settings) as server:
+        words = ("--tls-ca", certificates.authority.certificate, "--tls-cert", certificates.app.pem,
+                 "--tls-server-name", "localhost", "--token-file", written(tmp_path / "token", OPERATOR), "locks")
+        code, printed = zabctl(f"0.0.0.0:{secure_port(server)}", *words)
+        assert code == CANNOT_CONNECT and "the token was not sent" in printed
+        assert zabctl(f"127.0.0.1:{secure_port(server)}", *words) == (0, "no locks\n")
 
 
 @pytest.mark.full
