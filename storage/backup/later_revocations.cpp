@@ -28,11 +28,11 @@ bool is_or_succeeds(const Catalog& catalog, const HistoryFiles& history, std::op
     });
 }
 
-/// As a transaction at the state's own zxid. A fuzzy create replaces a node that exists.
-void put_record_node(core::ImportedState& state, const std::string& path, const std::string& data, WallTime time) {
+/// As a transaction that does not advance the state's zxid. A fuzzy create replaces a node that exists.
+void put_record_node(core::ImportedState& state, const std::string& path, const std::string& data, Zxid zxid,
+                     WallTime time) {
     const auto creations = state.state().tree.find(znode::parent_path(path))->creations() + 1;
-    const wire::TxnHeader header{
-        .zxid = state.zxid(), .time_ms = std::to_underlying(time), .type = wire::OpCode::kCreate};
+    const wire::TxnHeader header{.zxid = zxid, .time_ms = std::to_underlying(time), .type = wire::OpCode::kCreate};
     const bool applied =
         state.replay(header, wire::encoded(wire::CreateTxn{path, data, znode::credentials_acl(), false, creations}));
     ZABD_ASSERT(applied);
@@ -55,8 +55,15 @@ void LaterRevocations::keep_latest(const znode::Credential& record) {
 
 void LaterRevocations::add(const znode::CredentialTable& later) {
     std::size_t lost = 0;
-    later.for_each([&](const znode::Credential& record) {
+    later.for_each([&](const znode::CredentialTable::Entry& record) {
         const auto* known = restored_.find(record.fingerprint);
+        const auto* subject = later.find(znode::fingerprint_of_subject(record.name));
+        if (record.kind == znode::Credential::Kind::kCertificate && !record.revoked && !known && subject &&
+            subject->revoked && record.changed_at > subject->changed_at) {
+            auto& kept = admitted_[record.fingerprint];
+            kept = {record, std::max(kept.after, *subject->revoked)};
+            return true;
+        }
         if (record.revoked && (!known || known->revoked < record.revoked)) keep_latest(record);
         if (!record.revoked && !known) ++lost;
         return true;
@@ -78,22 +85,31 @@ void LaterRevocations::add(const LastRecords& later, bool descends) {
     });
 }
 
-void LaterRevocations::add_others(const Catalog& catalog, const HistoryFiles& own, std::int64_t time_ms,
-                                  std::optional<HistoryId> begun) {
+void LaterRevocations::add_others(const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun) {
+    const auto& catalog = own.catalog();
+    const auto* origin = own.history_of(zxid_);
     for (const auto& history : catalog.histories()) {
-        if (&history == &own || history.names.back().time_ms <= time_ms || is_or_succeeds(catalog, history, begun))
+        if (&history == own.histories().front() || history.names.back().time_ms < time_ms ||
+            is_or_succeeds(catalog, history, begun))
             continue;
         const HistoryChain chain(catalog, history);
-        add(read_last_records(chain), !own.forked() && chain.history_of(zxid_) == &own);
+        add(read_last_records(chain), origin && chain.history_of(zxid_) == origin);
     }
 }
 
 void LaterRevocations::apply_to(core::ImportedState& state) const {
-    for (const auto& [fingerprint, record] : revoked_) {
-        const auto time = record.revoked.value_or(WallTime{});
+    const auto put = [&state](const znode::Credential& record, Zxid zxid, WallTime time) {
         if (!state.state().tree.find(znode::kCredentialsPath))
-            put_record_node(state, std::string(znode::kCredentialsPath), "", time);
-        put_record_node(state, znode::credential_path(fingerprint), znode::text_of(record), time);
+            put_record_node(state, std::string(znode::kCredentialsPath), "", zxid, time);
+        put_record_node(state, znode::credential_path(record.fingerprint), znode::text_of(record), zxid, time);
+    };
+    const Zxid earlier{std::max<std::uint64_t>(zxid_.value, 1) - 1};  // the order of the records decides
+    for (const auto& [fingerprint, record] : revoked_) put(record, earlier, record.revoked.value_or(WallTime{}));
+    for (const auto& [fingerprint, admitted] : admitted_) {
+        const auto* subject =
+            state.state().credentials.table().find(znode::fingerprint_of_subject(admitted.certificate.name));
+        if (!revoked_.contains(fingerprint) && subject && subject->revoked == admitted.after)
+            put(admitted.certificate, zxid_, admitted.after);
     }
 }
 

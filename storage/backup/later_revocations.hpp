@@ -3,6 +3,7 @@
 //
 // Rules     - The end of every history counts that was written later, also of one that was restored in between.
 //           - A token that is missing from a later state of the same history has ended, because no other can be deleted.
+//           - A certificate that was added after its subject's last revocation stays admitted. It may be a member's.
 //           - The result depends only on the state and on the revocations. So members that are restored one by one get the
 //             same, or else are refused (new_history.hpp).
 #pragma once
@@ -33,10 +34,9 @@ public:
     void add(const znode::CredentialTable& later);
     /// `descends`: that state has come from the restored one.
     void add(const LastRecords& later, bool descends);
-    /// All histories but `own` that were written after `time_ms`. Leaves out `begun`, which another member's restore has
+    /// The other histories that were written from `time_ms` on. Leaves out `begun`, which another member's restore has
     /// begun from the same state, and its successors.
-    void add_others(const Catalog& catalog, const HistoryFiles& own, std::int64_t time_ms,
-                    std::optional<HistoryId> begun);
+    void add_others(const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun);
 
     /// `state` is the restored one.
     void apply_to(core::ImportedState& state) const;
@@ -44,11 +44,17 @@ public:
     [[nodiscard]] std::string notes() const;
 
 private:
+    struct Admitted {
+        znode::Credential certificate;
+        WallTime after{};  // the revocation of its subject
+    };
+
     void keep_latest(const znode::Credential& record);
 
     znode::CredentialTable restored_;
     Zxid zxid_;
     std::map<std::string, znode::Credential> revoked_;  // by fingerprint
+    std::map<std::string, Admitted> admitted_;          // likewise
     std::size_t lost_ = 0;                              // valid credentials that the restored state lacks
     bool is_complete_ = true;
 };

@@ -131,7 +131,7 @@ Result<ArchivedState> read_archived_state(const HistoryChain& chain, const Resto
     const auto last = replay.zxid_seen() < end.zxid ? std::optional(read_last_records(chain)) : std::nullopt;
     LaterRevocations revocations(replay.state());
     if (last) revocations.add(*last, true);
-    revocations.add_others(chain.catalog(), *chain.histories().front(), replay.time_ms(), options.id);
+    revocations.add_others(chain, replay.time_ms(), options.id);
     auto notes = notes_of(replay, chain, options) + notes_on_tenants(replay, last) + revocations.notes() +
                  NewHistory::revocation_advice("after " + time_text(end.time_ms));
     return ArchivedState{.replay = std::move(replay),

@@ -129,7 +129,7 @@ def test_a_tenants_token_comes_with_a_grant_unless_its_name_has_one(server, name
 
 @pytest.mark.parametrize("body", [
     {}, {"name": ""}, {"name": "operator"}, {"name": "a b"}, {"name": "a\nrole=operator"},
-    {"name": "a", "role": "root"}, {"name": "zabd_" + "0" * 40}, {"certificate": "none"},
+    {"name": "a", "role": "root"}, {"name": "super"}, {"name": "zabd_" + "0" * 40}, {"certificate": "none"},
     {"name": "a", "tenant": ""}, {"name": "a", "tenant": "t", "role": "reader"}, {"name": "a", "expires": ""},
     {"name": "a", "expires": "30"}, {"name": "a", "expires": "0d"}, {"name": "a", "expires": "4000000000d"}], ids=str)
 def test_a_slip_issues_nothing(server, body):
@@ -306,10 +306,10 @@ def test_a_revocation_waits_for_every_member_and_names_those_that_are_missing(ce
         ensemble.await_all_in()
         asked, voter = ensemble.followers()[:2]
         server = ensemble.admin(asked)
-        first, second = issue(server, "first"), issue(server, "second")
+        first, second = issue(server, "first", "--role", "operator"), issue(server, "second")
         assert works(ensemble.admin(4), second)
         eventually(lambda: listed(server, "second")[0]["last_used_ms"])
-        credential(server, "revoke", "first")
+        credential(server, "revoke", "first", token=first)
         assert all(ensemble.admin(number).http("GET", "/api/v1/tree?linearizable=false", token=first).status == 401
                    for number in ensemble.members)
 
@@ -415,6 +415,21 @@ def test_a_restore_revives_nothing_that_the_archive_has_revoked(own_server, tmp_
     zabd("restore", "--from", archive, "--to", tmp_path / "late member", *same, "--id", begun, "--epoch", epoch)
     with restored(tmp_path / "second", archive, *same) as (server, report):
         assert [works(server, token) for token in (revoked, revoked_after_restore, kept)] == [False, False, True]
+
+
+def test_a_restore_tells_a_revoked_subject_from_its_new_certificate(certificates, tmp_path):
+    archive = tmp_path / "archive"
+    old, new = (certificates.authority.issue(file, subject="/CN=team", begins_in_days=-1) for file in ("old", "new"))
+    with admin_server(tmp_path / "source", archiving(archive)) as server:
+        issue(server, "ann")
+        await_archived(server, archive)
+        moment = hex(zxid_of(server))
+        credential(server, "revoke", "CN=team", "--unseen")
+        credential(server, "add", "--certificate", new.pem)
+        await_archived(server, archive)
+    with restored(tmp_path / "restored", archive, "--zxid", moment,
+                  config=secured.secure_settings(certificates)) as (server, _):
+        assert [admits(server, certificates, one) for one in (old, new)] == [False, True]
 
 
 def test_a_restore_before_a_corrupt_file_keeps_the_revocations_that_it_can_read(own_server, tmp_path):
