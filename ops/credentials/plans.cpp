@@ -144,6 +144,8 @@ bool could_be_of(const Credential& credential, const Voter& voter, const MemberR
 Credential token_record(const WantedToken& wanted, std::string fingerprint, const znode::CredentialTable& table,
                         WallTime now) {
     if (has_token(wanted.name)) throw Refusal{Refusal::Kind::kInvalid, "the name must not be a token"};
+    if (wanted.name == znode::kSuperPasswordName)
+        throw Refusal{Refusal::Kind::kInvalid, "this name is that of the super user's password"};
     if (wanted.role && wanted.tenant) throw Refusal{Refusal::Kind::kInvalid, "name a role or a tenant, not both"};
     if (wanted.tenant && !znode::is_rule_name(*wanted.tenant))
         throw Refusal{Refusal::Kind::kInvalid, "a tenant's name has only letters, digits, - and _"};
