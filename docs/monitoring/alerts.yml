@@ -209,9 +209,17 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of {{ $labels.instance }}, or one of its CAs, expires soon or is refused"
-          description: zabctl status names the port or member. Renew the certificate, or correct the trust store.
+          summary: "A certificate, CA or CRL of {{ $labels.instance }} expires soon or is refused"
+          description: zabctl status names the port or member. Renew the certificate or CRL, or correct the trust store.
           runbook_url: docs/security.md#certificate-rotation-and-expiry
+      - alert: ZabdCredentialExpires
+        expr: zabd_warnings{kind="credential"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A token or a client's certificate at {{ $labels.instance }} expires within 14 days"
+          description: zabctl credential list shows it as expiring. Replace it, or revoke it if nobody needs it.
+          runbook_url: docs/credentials.md#rotate-before-it-expires
       - alert: ZabdCannotRestart
         expr: zabd_warnings{kind="restart"} > 0
         for: 5m

@@ -50,8 +50,10 @@ def test_alerts():
 
 def test_metrics(only_zabd, certificates, tmp_path):
     (tmp_path / "archive").mkdir()
-    config = {**secure_settings(certificates, secureClientPort="0"), "audit.enable": "true",
-              "zabd.archive.directory": tmp_path / "archive"}
+    with_crl = tmp_path / "trusted.pem"
+    with_crl.write_bytes(certificates.authority.certificate.read_bytes() + certificates.authority.revocation_list())
+    config = {**secure_settings(certificates, secureClientPort="0"), "ssl.trustStore.location": with_crl,
+              "audit.enable": "true", "zabd.archive.directory": tmp_path / "archive"}
     with AdminEnsemble(tmp_path / "ensemble", config=config) as ensemble:
         scrapes = "".join(ensemble.admin(number).http("GET", "/metrics").text for number in ensemble.members)
     described = re.findall(r"# HELP (\S+) (.*)\n# TYPE \S+ (.*)", scrapes)

@@ -1,4 +1,4 @@
-"""A certificate that the ensemble or a CRL revokes: refused on every port, also with a ticket, and its connections end."""
+"""A certificate that the ensemble or a CRL revokes: refused on every port, and its connections end."""
 
 import contextlib
 import re
@@ -122,7 +122,7 @@ def secured(certificates, tmp_path_factory):
 
 def test_each_member_reports_its_own_certificate(secured):
     for n, member in secured.ensemble.members.items():
-        key, subject = (credential_records.fingerprint(of) for of in (public_key(secured.own[n]), f"subject\nCN=member{n}"))
+        key, subject = map(credential_records.fingerprint, (public_key(secured.own[n]), f"subject\nCN=member{n}"))
         assert re.findall("^Certificate: (.*)", member.word("hlth"), re.M) == [f"{key} {subject}"]
 
 
@@ -199,7 +199,8 @@ def test_a_restarted_member_refuses_what_it_knows_and_can_still_join(certificate
         "ssl.quorum.keyStore.location": certificates.server.pem, "ssl.quorum.trustStore.location": ca.certificate})
     with ensemble:
         revoke(ensemble[1], leaked)
-        record(ensemble[1], "subject\nCN=again", kind="subject", name="CN=again", revoked=int(time.time() - 3600) * 1000)
+        record(ensemble[1], "subject\nCN=again", kind="subject", name="CN=again",
+               revoked=int(time.time() - 3600) * 1000)
         ensemble.await_converged(node_by_node=False)
         ensemble.stop(2)
         ensemble.stop(1)
@@ -231,7 +232,8 @@ def test_a_crl_counts_on_every_port_without_ssl_crl(secured, certificates):
         eventually(lambda: closed_by_revocation(server, listed) == 3, server.log_text)
         other.result(Op.WHO_AM_I, b"")
     eventually(lambda: verdict(ports["election"], tls) == REVOKED)
-    assert {name: verdict(port, tls, tickets.get(name)) for name, port in ports.items()} == dict.fromkeys(ports, REVOKED)
+    for name, port in ports.items():
+        assert verdict(port, tls, tickets.get(name)) == REVOKED, name
     assert all(holder.is_refused(server) for holder in holders)
 
 
