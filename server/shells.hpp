@@ -127,6 +127,7 @@ private:
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
             auto record = core().inspect().health(!shells_.config_.requires_authentication());
             shells_.health_.complete(record, stats(), shells_.closed_ports(), age_max);
+            shells_.health_.warn_of_credentials(record, core().inspect());
             if (shells_.peers_) shells_.peers_->add_warnings(record);
             return record;
         }
