@@ -41,6 +41,8 @@ COMMANDS = {
     "limits": ["set {slow} requests=5 for subtree {/a/b}", "remove {slow}"],
     "tenant": ["add {team} --subtree {/c/d} --manage {sasl:ann} --quota-bytes {1MiB}",
                "change {team} --revoke {sasl:ann}", "remove {team}"],
+    "credential": ["issue {ann} --role {reader} --expires {1d}", "issue {ann} --tenant {team}", "revoke {ann}",
+                   "revoke --token-file {data}", "add --certificate {data}"],
     "can": ["{read} {/a/b} --as {world:anyone}"],
     "export": ["{/a/b} -o {exported} --stat"], "import": ["{/new/c} -f {nodes} --existing {skip} --leave-open"],
     "backup": ["{backups} --http {$HTTP}"], "archive": ["{now} --http {$HTTP}"],
@@ -143,7 +145,7 @@ def test_the_sweep_notices_an_accepted_call(accepted):
     assert accepted([["set", "/a/b", "x"], ["get", "/a/b"], ["get", "/none"]]) == ["set /a/b x", "get /a/b"]
 
 
-@pytest.mark.parametrize("variable", ("ZABD_SERVER", "ZABCTL_CONFIG"))
+@pytest.mark.parametrize("variable", ("ZABD_SERVER", "ZABCTL_CONFIG", "ZABD_BUNDLE", "ZABD_TOKEN_FILE"))
 def test_an_empty_variable_is_refused(variable):
     done = subprocess.run([binary(), "version"], env=environment(**{variable: ""}), capture_output=True, text=True,
                           timeout=SECONDS)
