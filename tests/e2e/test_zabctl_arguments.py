@@ -63,7 +63,7 @@ COMMANDS = {
 SETTINGS = {
     "--server": "{$SERVER}", "--timeout": "{9s}", "--session-timeout": "{9s}", "--auth": "{digest:ann:secret}",
     "--config": "{settings}", "--tls-ca": "{ca.pem}", "--tls-cert": "{own.pem}", "--tls-key": "{key.pem}",
-    "--tls-server-name": "{localhost}",
+    "--tls-server-name": "{localhost}", "--token-file": "{data}", "--bundle": "{app}",
 }
 SLIPS = ("missing", "empty", "doubled", "cut")
 ARGUMENT = re.compile(rf"\{{(.*?)(?::((?:{'|'.join(SLIPS)}|,)+))?\}}")
