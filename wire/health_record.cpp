@@ -69,7 +69,6 @@ void parse_health_field(std::string_view name, std::string_view value, HealthRec
     if (name == "Unheard") record.unheard = parse_id_list(value);
     if (name == "Round trip")
         record.round_trips.insert({cut_server_id(value), Millis(cut_health_number<Millis::rep>(value))});
-    if (name == "Certificate") record.certificates.insert({ascii_line(cut_before(" ", value)), ascii_line(value)});
     if (name == "Advice") record.advice = ascii_line(value);
     if (name == "Warning") record.warnings.push_back(parse_finding<WarningKind>(kWarningNames, value));
     if (name == "Members") record.declared_members = value == "declared";
@@ -121,7 +120,6 @@ std::string health_lines(const HealthRecord& record) {
     add("Unheard", id_list(record.unheard));
     for (const auto& [id, time] : record.round_trips)
         add("Round trip", id_list({id}) + " " + std::to_string(time.count()));
-    for (const auto& [key, subject] : record.certificates) add("Certificate", key + " " + subject);
     add("Advice", record.advice);
     if (record.declared_members) add("Members", "declared");
     if (record.plaintext_too) add("Plaintext", "open");

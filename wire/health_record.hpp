@@ -69,12 +69,6 @@ struct HealthRecord {
         Millis lag{0};
         friend bool operator==(const Learner&, const Learner&) = default;
     };
-    /// The fingerprints by which a credential could revoke it (znode/credential.hpp).
-    struct Certificate {
-        std::string key;
-        std::string subject;
-        friend auto operator<=>(const Certificate&, const Certificate&) = default;
-    };
 
     ServerId id{};
     HistoryId history = HistoryId::kNone;  // also none while ZooKeeper is a member, which knows no such id
@@ -95,7 +89,6 @@ struct HealthRecord {
     bool ignores_quotas = false;       // as the leader, it would allow writes over a hard quota
 
     std::map<ServerId, Millis> round_trips{};  // to other members
-    std::set<Certificate> certificates{};      // its own, of all key stores
     std::string advice{};  // how a healthy ensemble could be faster. Unlike a warning, it raises no alert
 
     /// Each returns nullptr if there is none.

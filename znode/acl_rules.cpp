@@ -5,7 +5,7 @@
 #include "base/number.hpp"
 #include "base/token_text.hpp"
 #include "wire/inherited_acl.hpp"
-#include "znode/credential.hpp"
+#include "znode/role.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/crypto.h>

@@ -15,16 +15,15 @@
 namespace zabd::znode {
 namespace {
 
-constexpr std::array<std::string_view, 3> kRoleNames{"application", "reader", "operator"};
 constexpr std::array<std::string_view, 4> kKindNames{"token", "file-token", "certificate", "subject"};
 constexpr std::size_t kSubjectBytesMax = 4096;
 
 auto bad_credential(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
 
-template <class Enum>
-std::optional<Enum> value_named(const auto& names, std::string_view name) {
-    const auto found = std::ranges::find(names, name);
-    return found == names.end() ? std::nullopt : std::optional(static_cast<Enum>(found - names.begin()));
+std::optional<Credential::Kind> kind_named(std::string_view name) {
+    const auto* found = std::ranges::find(kKindNames, name);
+    if (found == kKindNames.end()) return std::nullopt;
+    return static_cast<Credential::Kind>(found - kKindNames.begin());
 }
 
 bool is_lower_hex(std::string_view text, std::size_t bytes) {
@@ -40,7 +39,7 @@ Result<void> set_credential_field(Credential& credential, std::string_view key, 
     };
     const auto ms = parse_number<std::int64_t>(value);
     const auto time = ms && *ms >= 0 ? std::optional(WallTime{*ms}) : std::nullopt;
-    if (key == "kind") return set(credential.kind, value_named<Credential::Kind>(kKindNames, value));
+    if (key == "kind") return set(credential.kind, kind_named(value));
     if (key == "name") return set(credential.name, std::optional(value));
     if (key == "role") return set(credential.role, role_named(value));
     if (key == "tenant") return set(credential.tenant, is_rule_name(value) ? std::optional(value) : std::nullopt);
@@ -69,8 +68,6 @@ Result<void> check_credential(const Credential& credential) {
 
 }  // namespace
 
-std::string_view name_of(Role role) { return kRoleNames.at(std::to_underlying(role)); }
-std::optional<Role> role_named(std::string_view name) { return value_named<Role>(kRoleNames, name); }
 std::string_view name_of(Credential::Kind kind) { return kKindNames.at(std::to_underlying(kind)); }
 
 bool expires_soon(const Credential& credential, WallTime now) {

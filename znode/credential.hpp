@@ -17,6 +17,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "wire/acl.hpp"
+#include "znode/role.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,11 +29,6 @@
 namespace zabd::znode {
 
 inline constexpr std::size_t kCredentialsMax = 100'000;  // revocations may exceed it
-
-/// A reader's connection cannot write. An operator is exempt from tenants, but not from ACLs.
-enum class Role : std::uint8_t { kApplication, kReader, kOperator };
-[[nodiscard]] std::string_view name_of(Role role);
-[[nodiscard]] std::optional<Role> role_named(std::string_view name);
 
 struct Credential {
     enum class Kind : std::uint8_t {

@@ -7,7 +7,6 @@
 #include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
-#include "znode/credential.hpp"
 
 #include <fmt/format.h>
 
@@ -44,12 +43,6 @@ void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
         if (tls.refuses_files)
             warn(fmt::format("the new certificates or CRLs of the {} port are not in force. See its log", port));
     }
-}
-
-void add_own_certificates(wire::HealthRecord& record, const ServerStats& stats) {
-    for (const auto& [port, tls] : stats.tls_ports)
-        for (const auto& own : tls.own)
-            record.certificates.insert({own.key, znode::fingerprint_of_subject(own.subject)});
 }
 
 /// The archive is stale once it has missed this many of its intervals: five minutes by default.
@@ -131,7 +124,6 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (restart_check_) begin_checks(stats, age_max);
     record.plaintext_too = config_.serves_tls() && config::exposes_plain_port(config_);
     record.declared_members = !config_.wanted_members_file.empty();
-    add_own_certificates(record, stats);
 
     auto& warnings = record.warnings;
     warn_of_clients(warnings, stats);

@@ -120,12 +120,6 @@ def secured(certificates, tmp_path_factory):
 # --- revoked by the ensemble ---
 
 
-def test_each_member_reports_its_own_certificate(secured):
-    for n, member in secured.ensemble.members.items():
-        key, subject = map(credential_records.fingerprint, (public_key(secured.own[n]), f"subject\nCN=member{n}"))
-        assert re.findall("^Certificate: (.*)", member.word("hlth"), re.M) == [f"{key} {subject}"]
-
-
 def test_the_client_port_refuses_it_also_with_a_ticket_and_after_a_hot_restart(secured, certificates):
     leaked, server = secured.ca.issue("leaked"), secured.ensemble[4]
     holders = [Holder(server, context(certificates, leaked), version) for version in VERSIONS]
