@@ -9,6 +9,7 @@ import pytest
 
 import client_library
 import contestants
+import credential_costs
 import degraded
 import degraded_stage
 import earlier
@@ -180,6 +181,14 @@ def test_each_flood_of_a_tenant_gets_its_answers(programs):
                              check=True).stdout
     rates = [int(line.split(" | ")[1].replace(",", "")) for line in printed.splitlines()[3:]]
     assert len(rates) == len(tenant_floods.FLOODS) and all(rates), printed
+
+
+def test_each_operation_with_credentials_has_a_cost(programs):
+    printed = subprocess.run([sys.executable, "-B", credential_costs.__file__, "--credentials=3", "--rounds=1", "--times=5"],
+                             env={**os.environ, "ZABD_BINARY": str(programs.zabd)}, stdout=subprocess.PIPE, text=True,
+                             check=True).stdout
+    costs = [float(line.split(" | ")[2]) for line in printed.splitlines()[2:]]
+    assert len(costs) == len(credential_costs.OPERATIONS) and all(costs), printed
 
 
 def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
