@@ -213,12 +213,6 @@ private:
         if (const auto digest = super_digest(password); bundle.settings.get(kSuperDigestKey) != digest)
             return unusable(directory_, fmt::format("{} needs {}={} in {}. Or let --rotate make new secrets",
                                                     kPasswordFile, kSuperDigestKey, digest, kSettingsFile));
-        for (const auto* key : {"ssl.crl", "ssl.quorum.crl"})
-            if (equal_but_for_case(source.get(key), "true") && !ca.contains("X509 CRL"))
-                return unusable(directory_ / kSettingsFile,
-                                fmt::format("with {}=true and no CRL, the members would refuse everybody. Append the "
-                                            "CRL to {}",
-                                            key, (directory_ / kCaFile).string()));
         return bundle;
     }
 

@@ -79,6 +79,7 @@ Result<Installation> Installation::inspect(const Bundle& bundle, std::ostream& o
     ZABD_TRY(installation.check_unused());
     ZABD_TRY(installation.choose_credentials());
     ZABD_TRY(installation.check_change_of_ca());
+    ZABD_TRY(installation.check_crl());
     return installation;
 }
 
@@ -173,6 +174,19 @@ Result<void> Installation::check_change_of_ca() const {
     return failure(ErrorKind::kBadConfig,
                    "the bundle has another CA, which would cut this member off. Nothing was changed. Join all members "
                    "with both CAs in ca.pem first, then with new certificates: docs/security.md#rotate-the-ca");
+}
+
+/// init cannot decide this, because a CRL may be put on the members alone.
+Result<void> Installation::check_crl() const {
+    const auto ca = following_.contains(kCaFile) ? bundle_->ca : ZABD_TRY(read_optional(installed(kCaFile)));
+    for (const std::string prefix : {"ssl.", "ssl.quorum."})
+        if (equal_but_for_case(settings_.get(prefix + "crl"), "true") && !ca.contains("X509 CRL") &&
+            settings_.get(prefix + "trustStore.location") == installed(kCaFile))
+            return failure(ErrorKind::kBadConfig,
+                           fmt::format("with {}crl=true and no CRL, this member would refuse everybody. Nothing was "
+                                       "changed. Append the CRL to ca.pem in zabd-ensemble, and run zabd init",
+                                       prefix));
+    return {};
 }
 
 std::string Installation::replaced_super_login() const {

@@ -52,6 +52,7 @@ private:
     Result<void> choose(const char* name, const std::string& present, const std::string& former,
                         const std::string& offered);
     Result<void> check_change_of_ca() const;
+    Result<void> check_crl() const;
     Result<void> check_unused() const;
     Result<void> retire_standalone() const;
     Result<void> install_credentials() const;

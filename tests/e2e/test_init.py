@@ -169,7 +169,6 @@ def test_a_crl_reaches_every_trust_store_and_a_renewal_does_not_undo_it(home, sa
 
 
 @pytest.mark.parametrize("change, reason", [
-    ("echo ssl.crl=true >>zoo.cfg", "would refuse everybody"),
     ("echo revoked >leak.crl", "has no CRL"),
     (f"{crl_command('.')} | head -3 >crl.pem", "truncated"),
     (f"{crl_command('../other')} >foreign.crl", "none of the trusted CAs"),

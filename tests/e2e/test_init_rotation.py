@@ -86,6 +86,8 @@ def test_a_join_fails_if_it_would_keep_another_value(member):
 
 
 def test_a_crl_and_a_new_ca_come_with_the_bundle(member):
+    refused(member, f"echo ssl.crl=true >>zabd-ensemble/zoo.cfg; zabd init; {JOIN}", "would refuse everybody")
+    member.type("sed -i /^ssl.crl/d zabd-ensemble/zoo.cfg")
     member.type(f"{crl_command('zabd-ensemble', 'mail/client.pem')} >zabd-ensemble/leak.crl; zabd init --renew; {JOIN}")
     eventually(lambda: not serves(member, as_client("mail")))
     assert serves(member, as_client("shop"))
