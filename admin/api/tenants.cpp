@@ -23,7 +23,6 @@ namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
-using ops::tenants::Refusal;
 using TenantJson = ops::tenants::Json;
 
 // --- asking the members ---
@@ -70,10 +69,10 @@ http::Response tenant_reply(const TenantJson& body, unsigned status = 200) {
     return json_text_reply(body.dump(-1, ' ', false, TenantJson::error_handler_t::replace), status);
 }
 
-http::Response tenant_refusal_reply(const Refusal& refusal) {
+http::Response tenant_refusal_reply(const ops::tenants::Refusal& refusal) {
     const auto [status, hint] = [&]() -> std::pair<unsigned, const char*> {
         switch (refusal.kind) {
-            using enum Refusal::Kind;
+            using enum ops::tenants::Refusal::Kind;
             case kInvalid: return {400, nullptr};
             case kNoIdentity: return {400, "name identities in manage, write or read"};
             case kNotAllowed: return {403, nullptr};
@@ -97,7 +96,7 @@ asio::awaitable<http::Response> reply_to(asio::awaitable<TenantJson> task) {
     try {
         const auto result = co_await std::move(task);
         co_return tenant_reply(result);
-    } catch (const Refusal& refusal) {
+    } catch (const ops::tenants::Refusal& refusal) {
         co_return tenant_refusal_reply(refusal);
     } catch (const boost::system::system_error& failed) {
         co_return failure_reply(failed.code(), znode::kTenantsPath);
