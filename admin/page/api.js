@@ -21,7 +21,7 @@ export class ApiError extends Error {
     }
 }
 
-/// {header, curl}, or null. `curl` are the options for a copied command line, which never contain the secret.
+/// {header, curl}, or null. `curl` begins a copied command line. The secret is neither in it, nor in curl's arguments.
 export function credentials() {
     try {
         return JSON.parse(sessionStorage.getItem(KEY));
@@ -31,12 +31,12 @@ export function credentials() {
 }
 
 export function useToken(token) {
-    keep({ header: `Bearer ${token}`, curl: '-H "Authorization: Bearer $ZABD_TOKEN"' });
+    keep({ header: `Bearer ${token}`, curl: 'echo "Authorization: Bearer $ZABD_TOKEN" | curl -s -H @-' });
 }
 
 export function usePassword(user, password) {
     const bytes = new TextEncoder().encode(`${user}:${password}`);
-    keep({ header: `Basic ${btoa(String.fromCharCode(...bytes))}`, curl: `-u ${quoted(user)}` });
+    keep({ header: `Basic ${btoa(String.fromCharCode(...bytes))}`, curl: `curl -s -u ${quoted(user)}` });
 }
 
 export const forget = () => sessionStorage.removeItem(KEY);
@@ -69,7 +69,7 @@ export function address(path, parameters = {}) {
 /// A curl command for the same request, quoted for a shell.
 export function curl(where) {
     const known = credentials();
-    return ['curl', '-s', known?.curl, quoted(new URL(where, location.href).href)].filter(Boolean).join(' ');
+    return `${known?.curl ?? 'curl -s'} ${quoted(new URL(where, location.href).href)}`;
 }
 
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;

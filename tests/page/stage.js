@@ -29,7 +29,7 @@ export const test = base.extend({
                 errors.push(message.text());
         });
         await use(async (view, { as = 'operator', server = stage.followers[0], url = stage.pages[server] } = {}) => {
-            const credentials = { header: as === 'super' ? `Basic ${btoa(stage.super)}` : `Bearer ${stage[as]}`, curl: '-H "Authorization: Bearer $ZABD_TOKEN"' };
+            const credentials = { header: as === 'super' ? `Basic ${btoa(stage.super)}` : `Bearer ${stage[as]}`, curl: 'echo "Authorization: Bearer $ZABD_TOKEN" | curl -s -H @-' };
             await page.addInitScript(
                 (value) => sessionStorage.setItem('zabd.credentials', JSON.stringify(value)),
                 credentials,

@@ -86,7 +86,7 @@ test('the secret is in no address, and not in the copied command line', async ({
     await expect(data(page)).toContainText('rollout=25');
     await page.getByRole('button', { name: 'Copy as a curl command' }).click();
     const command = await page.evaluate(() => navigator.clipboard.readText());
-    expect(command).toContain('curl -s -H "Authorization: Bearer $ZABD_TOKEN" \'http://');
+    expect(command).toContain('echo "Authorization: Bearer $ZABD_TOKEN" | curl -s -H @- \'http://');
     expect(command).not.toContain(stage.operator);
     expect(addresses.filter((one) => one.includes(stage.operator))).toEqual([]);
     expect(addresses.every((one) => one.startsWith(stage.pages[stage.followers[0]]))).toBe(true);
