@@ -2,9 +2,9 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
-#include "znode/credential_changes.hpp"
 #include "core/inspect/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/credential_changes.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -71,7 +71,8 @@ class Site:
 
 
 OPERATIONS: dict[str, Callable[[Site], None]] = {
-    "a session with a token": Site.connect, "a session with a certificate": Site.connect_securely, "an HTTP read": Site.request}
+    "a session with a token": Site.connect, "a session with a certificate": Site.connect_securely,
+    "an HTTP read": Site.request}
 
 
 def main() -> None:
@@ -82,11 +83,12 @@ def main() -> None:
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="zabd-credentials-") as name, contextlib.ExitStack() as ends:
         certificates = secured.Certificates(pathlib.Path(name))
-        sites = [Site(ends, pathlib.Path(name, role), certificates, count) for role, count in (("one", 1), ("many", options.credentials))]
+        sites = [Site(ends, pathlib.Path(name, role), certificates, count)
+                 for role, count in (("one", 1), ("many", options.credentials))]
         print(f"| operation | µs with one | µs with {options.credentials:,} | goal met |\n| --- | ---: | ---: | --- |")
         for what, operation in OPERATIONS.items():
             rounds = [[site.microseconds_of(operation, options.times) for site in sites] for _ in range(options.rounds)]
-            one, many = map(statistics.median, zip(*rounds, strict=True))
+            one, many = (statistics.median(costs) for costs in zip(*rounds, strict=True))
             print(f"| {what} | {one:.1f} | {many:.1f} | {'yes' if many <= RATIO_MAX * one else 'no'} |")
 
 

@@ -1,5 +1,8 @@
-"""Each kind of credential at each port: valid, expired, revoked, and revoked while connected. The tests share one ensemble,
-and run in order: as it starts, with a new leader, after a hot restart, and after a restore. The last looks for secrets."""
+"""Each kind of credential at each port: valid, expired, revoked, and revoked while connected.
+
+The tests share one ensemble, and run in order: as it starts, with a new leader, after a hot restart, and after a
+restore. The last one looks for the tokens.
+"""
 
 import contextlib
 import itertools
@@ -46,22 +49,22 @@ class Members(AdminEnsemble):
         stores = {f"{prefix}.{kind}Store.location": file for prefix in ("ssl.quorum", "metricsProvider.ssl")
                   for kind, file in (("key", certificates.server.pem), ("trust", certificates.authority.certificate))}
         super().__init__(directory, sslQuorum="true", config={
-            **stores, **archiving(directory / "archive"), "audit.enable": "true", "metricsProvider.className": PROMETHEUS,
-            "metricsProvider.httpHost": harness.HOST,
+            **stores, **archiving(directory / "archive"), "audit.enable": "true",
+            "metricsProvider.className": PROMETHEUS, "metricsProvider.httpHost": harness.HOST,
             "zabd.admin.applicationTokenFile": self.token_file})
 
     def _member(self, directory, number, port, common):
         ports = {key: harness.free_port() for key in ("observerMasterPort", "metricsProvider.httpsPort")}
         https = {"admin.forceHttps": "true", "admin.needClientAuth": "true"} if number != 1 else {}
-        return super()._member(directory, number, port, {**common, **team_settings(self.certificates), **ports, **https})
+        return super()._member(directory, number, port, common | team_settings(self.certificates) | ports | https)
 
     def ports(self, number):
         member, text = self[number], self[number].config_file.read_text()
         line = text.partition(f"server.{number}=")[2].split(":")
         return {"client": member.port, "secure client": secure_port(member), "team": team_port(member),
                 "HTTP" if number == 1 else "HTTPS": self.admin(number).admin_port,
-                "metrics": int(re.search(r"httpsPort=(\d+)", text)[1]), "quorum": int(line[1]), "election": int(line[2]),
-                "observers": int(re.search(r"observerMasterPort=(\d+)", text)[1])}
+                "metrics": int(re.search(r"httpsPort=(\d+)", text)[1]), "quorum": int(line[1]),
+                "election": int(line[2]), "observers": int(re.search(r"observerMasterPort=(\d+)", text)[1])}
 
     def places(self, credential):
         return [(number, port) for number in self.members for port in self.ports(number) if port in credential.ports]
@@ -115,7 +118,8 @@ def issued_token(ensemble, *options):
 def file_token(ensemble):
     token = Token(ensemble, ensemble.file_tokens.pop())
     ensemble.token_file.write_text(f"{ensemble.lasting}\n{token.text}\n")
-    eventually(lambda: all(token.state(number, "HTTP" if number == 1 else "HTTPS") == "valid" for number in ensemble.members))
+    eventually(lambda: all(token.state(number, port) == "valid"
+                           for number, port in ensemble.places(token) if "HTTP" in port))
     return token
 
 
@@ -182,7 +186,7 @@ def check_matrix(ensemble, known):
     leaked = [kind(ensemble) for kind in KINDS]
     check_states(ensemble, dict.fromkeys(leaked, "valid"))
     with contextlib.ExitStack() as ends:
-        innocent = ends.enter_context(secure_session(ensemble[1], context(ensemble.certificates, ensemble.certificates.app)))
+        innocent = ends.enter_context(secure_session(ensemble[1], Certificate(ensemble).tls))
         for one in leaked:
             waits = {place: one.connect(*place, ends) for place in ensemble.places(one)}
             one.revoke()
@@ -243,8 +247,9 @@ def test_no_token_is_anywhere(ensemble, known, tmp_path):
     (tmp_path / "export").write_text(export.stdout)
     with wire.open_session(server) as link:
         link.call(Op.AUTH, wire.auth("digest", f"ann:{ensemble.secrets[-1]}".encode()), xid=wire.XID_AUTH)
-    routes = ("/metrics", "/commands/configuration", "/commands/environment", "/commands/system_properties", "/commands/dump",
-              "/api/v1/credentials", "/api/v1/audit", "/api/v1/sessions", f"/api/v1/tree{credential_records.RECORDS}")
+    routes = ("/metrics", "/commands/configuration", "/commands/environment", "/commands/system_properties",
+              "/commands/dump", "/api/v1/credentials", "/api/v1/audit", "/api/v1/sessions",
+              f"/api/v1/tree{credential_records.RECORDS}")
     answers = {route: server.http("GET", route) for route in routes}
     assert {route: answer.status for route, answer in answers.items()} == dict.fromkeys(routes, 200)
     files = {file for top in (ensemble.directory, tmp_path) for file in top.rglob("*") if file.is_file()}
@@ -253,4 +258,5 @@ def test_no_token_is_anywhere(ensemble, known, tmp_path):
     places = {**{route: answer.text.encode() for route, answer in answers.items()},
               **{word: server.word(word).encode() for word in ("conf", "envi", "cons", "mntr")},
               **{str(file): file.read_bytes() for file in (*files, pathlib.Path(f"/proc/{server.pid}/cmdline"))}}
-    assert [place for place, data in places.items() if any(secret[-24:].encode() in data for secret in ensemble.secrets)] == []
+    assert [place for place, data in places.items()
+            if any(secret[-24:].encode() in data for secret in ensemble.secrets)] == []

@@ -87,7 +87,8 @@ TEST_CASE("K-01: a revoked holder is told at once, cannot come back, and loses i
     keys.server.core().check_invariants();
 }
 
-TEST_CASE("K-01: a holder that was away at the revocation cannot keep its lock by trying again", "[core][credentials]") {
+TEST_CASE("K-01: a holder that was away at the revocation cannot keep its lock by trying again",
+          "[core][credentials]") {
     Keys keys;
     keys.must(keys.super, storing(issued('1', "app")));
     const auto leaked = keys.holder_of('1');
