@@ -12,7 +12,7 @@ import pytest
 import credential_records as records
 import harness
 from admin import admin_server
-from clients.programs import Program, run
+from programs import Program, run
 from sources import ROOT
 from test_client_tokens import CREDENTIAL_ENDED, HOLDER, LOCK_LOST, USAGE, operator_of
 from waiting import eventually

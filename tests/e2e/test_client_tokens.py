@@ -14,7 +14,7 @@ import harness
 import namespaces
 import wire
 from admin import OPERATOR, admin_server
-from clients.programs import Program, require
+from programs import Program, require
 from secured import secure_port, secure_settings, written, zabctl
 from waiting import SECONDS, eventually
 from wire import Op

@@ -8,7 +8,7 @@ import threading
 import pytest
 from waiting import SECONDS, eventually
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "clients")
 
 
 def require(path, package):
