@@ -72,8 +72,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
           slow_requests(config.layout().file(storage::SideFile::kSlowRequests), disk_jobs),
           sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
-          services{io,      config,       queries,       runtime.data(), sessions, gate,           role_waiters,
-                   sampler, role_changes, slow_requests, stages,         *audit,   member_queries, disks},
+          services{io,           config,        queries, runtime.data(), sessions,       gate,  role_waiters, sampler,
+                   role_changes, slow_requests, stages,  *audit,         member_queries, disks, credentials},
           access(config),
           team_access(config, Access::Port::kTeams),
           provider_access(metrics_access(config)) {}
@@ -113,13 +113,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (config.admin.enabled) add_routes();
         const Ports::Handlers handlers{
             .endpoint =
-                [this](http::Request request) {
-                    return dispatch(router, access, credentials, services, std::move(request));
-                },
+                [this](http::Request request) { return dispatch(router, access, services, std::move(request)); },
             .teams =
-                [this](http::Request request) {
-                    return dispatch(router, team_access, credentials, services, std::move(request));
-                },
+                [this](http::Request request) { return dispatch(router, team_access, services, std::move(request)); },
             .metrics = [this](http::Request request) { return answer_metrics(std::move(request)); }};
         ZABD_TRY(ports.open(handlers, std::move(inherited)));
         endpoint = ports.find(Ports::Kind::kAdmin);

@@ -1,5 +1,6 @@
 #include "admin/dispatch.hpp"
 
+#include "admin/auth/caller_credentials.hpp"
 #include "admin/auth/tenant_grants.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
@@ -118,8 +119,18 @@ asio::awaitable<http::Response> run_write(const Route& route, Call& call) {
     co_return response;
 }
 
-asio::awaitable<http::Response> answer(const Router& router, Access& access, CallerCredentials& credentials,
-                                       Services& services, http::Request request) {
+/// A token may be new. And without a quorum it may have been revoked, so it then gets only at the member's health.
+bool needs_sync(const std::variant<Caller, Refused>& decision, const Route& route, const Services& services) {
+    if (const auto* refused = std::get_if<Refused>(&decision)) return refused->needs_sync;
+    const auto& token = std::get<Caller>(decision).token;
+    return !services.gate.has_quorum() && route.needs.least > AccessRole::kMonitor &&
+           route.pattern != "/api/v1/whoami" && !token.empty() &&
+           services.credentials.known().check_token(token).is_issued;
+}
+
+asio::awaitable<http::Response> answer(const Router& router, Access& access, Services& services,
+                                       http::Request request) {
+    auto& credentials = services.credentials;
     const auto certificate = credentials.begin(request);
     auto address = access.proxies().caller_address(request.remote_address, request.header("x-forwarded-for"));
     if (!address) co_return error_reply(400, "Refused", "the proxy's entry in X-Forwarded-For is not an IP address");
@@ -149,14 +160,15 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, Cal
                                  .is_synced = is_synced});
     };
     auto decision = decide(!services.config.ensemble);
-    if (const auto* refused = std::get_if<Refused>(&decision); refused && refused->needs_sync) {
+    if (needs_sync(decision, *found.route, services)) {
         try {
             co_await credentials.sync();
             decision = decide(true);
         } catch (const RequestFailed&) {
-            decision = Refused{error_reply(503, "NotServing",
-                                           "this server does not know the token, and has no quorum to ask whether it "
-                                           "is new: try another member")};
+            decision =
+                Refused{error_reply(503, "NotServing",
+                                    "this server has no quorum, so it cannot know whether the token is valid: try "
+                                    "another member, or a token of this member's configuration")};
         }
     }
     if (auto* refused = std::get_if<Refused>(&decision)) {
@@ -189,9 +201,9 @@ void add_common_headers(http::Response& response) {
     }
 }
 
-asio::awaitable<http::Response> dispatch(const Router& router, Access& access, CallerCredentials& credentials,
-                                         Services& services, http::Request request) {
-    auto task = answer(router, access, credentials, services, std::move(request));
+asio::awaitable<http::Response> dispatch(const Router& router, Access& access, Services& services,
+                                         http::Request request) {
+    auto task = answer(router, access, services, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
     if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // or nginx buffers the events

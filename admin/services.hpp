@@ -19,16 +19,17 @@ class DataAccess;
 
 namespace zabd::admin {
 
-class AuditLog;         // audit_log.hpp
-class CallerSessions;   // caller_sessions.hpp
-class DiskFactsReader;  // disk_facts.hpp
-class MemberQueries;    // member_queries.hpp
-class RoleChanges;      // role_changes.hpp
-class Sampler;          // sampler.hpp
-class SlowRequests;     // slow_requests.hpp
-class StageHistograms;  // stages.hpp
-class ReadGate;         // read_gate.hpp
-class WaitList;         // wait_list.hpp
+class AuditLog;           // audit_log.hpp
+class CallerCredentials;  // caller_credentials.hpp
+class CallerSessions;     // caller_sessions.hpp
+class DiskFactsReader;    // disk_facts.hpp
+class MemberQueries;      // member_queries.hpp
+class RoleChanges;        // role_changes.hpp
+class Sampler;            // sampler.hpp
+class SlowRequests;       // slow_requests.hpp
+class StageHistograms;    // stages.hpp
+class ReadGate;           // read_gate.hpp
+class WaitList;           // wait_list.hpp
 
 struct Services {
     boost::asio::io_context& io;
@@ -45,6 +46,7 @@ struct Services {
     AuditLog& audit;
     MemberQueries& members;
     DiskFactsReader& disks;
+    CallerCredentials& credentials;
     std::map<std::string, const tls::Endpoint*> https{};  // by the kind of port
 };
 

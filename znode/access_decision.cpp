@@ -43,6 +43,8 @@ bool creates_own_top(const Tenants& tenants, const Standing& standing, std::stri
 
 AccessDecision decide_access(const State& state, bool check_acls, Identities identities, wire::Permission wanted,
                              std::string_view path) {
+    if (wanted != wire::kRead && std::ranges::count(identities, wire::Id{"token", "reader"}) != 0)
+        return {false, "its token has the role reader"};
     Permissions caller(identities);
     const auto standing = state.tenants.standing_at(path, caller);
     if (!standing.allows(wanted)) return {false, refusal_by(standing, wanted)};

@@ -34,7 +34,7 @@ bool is_lower_hex(std::string_view text, std::size_t bytes) {
 Result<void> set_credential_field(Credential& credential, std::string_view key, std::string_view value) {
     const auto set = [&](auto& field, const auto& parsed) -> Result<void> {
         if (!parsed) return bad_credential("its " + std::string(key) + " is not valid");
-        field = *parsed;
+        field = *parsed;  // NOLINT(bugprone-optional-value-conversion): only some fields are optional
         return {};
     };
     const auto ms = parse_number<std::int64_t>(value);

@@ -1,6 +1,7 @@
 // /api/v1/credentials and /api/v1/revocations: issues, lists and revokes credentials, also for `zabctl credential`.
 // ops/credentials decides. This file asks the members, and writes the records in the caller's session.
 #include "admin/ask.hpp"
+#include "admin/auth/caller_credentials.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/member_queries.hpp"
@@ -360,6 +361,7 @@ asio::awaitable<Json> confirmed_revocation(Services& services, std::vector<Liste
     const auto table = co_await current_table(services);
     Json result{{"revoked", Json::array()}};
     Zxid last;
+    std::string last_id;  // revoking the name again would also hit a successor
     for (const auto& listed : selected) {
         const auto* record = table.find(listed.credential.fingerprint);
         auto revoked = listed;
@@ -369,18 +371,21 @@ asio::awaitable<Json> confirmed_revocation(Services& services, std::vector<Liste
         auto& shown = result["revoked"].emplace_back(json_of(revoked, server::wall_now()));
         shown["changed"] = revoked.credential != listed.credential;
         shown["seen"] = listed.is_stored || listed.last_used || !listed.configured_at.empty();
-        if (record) last = std::max(last, record->changed_at);
+        if (!record || record->changed_at < last) continue;
+        last = record->changed_at;
+        last_id = id_of(*record);
     }
     const auto missing = co_await await_members(services, last);
     if (missing.empty()) co_return result;
     result["missing"] = json_of_missing(missing);
     std::vector<std::string> reasons;
+    reasons.reserve(missing.size());
     for (const auto& [server, why] : missing)
         reasons.push_back(fmt::format("server {} ({})", std::to_underlying(server), why));
     result["error"] = {
         {"code", kRefusalCodes.at(std::to_underlying(Refusal::Kind::kNotEnforced))},
-        {"message", fmt::format("the revocation is stored, but may not be in force at {}. Repeat it to check again",
-                                fmt::join(reasons, ", "))}};
+        {"message", fmt::format("the revocation is stored, but may not be in force at {}. To check again, revoke {}",
+                                fmt::join(reasons, ", "), last_id)}};
     co_return result;
 }
 
@@ -393,7 +398,7 @@ asio::awaitable<Json> revoke(Services& services, const Call& call, Revocation wa
     for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
         const auto table = co_await current_table(services);
         auto selected = co_await checked_selection(services, table, wanted, voters);
-        const auto records = revoked_records(selected, server::wall_now());
+        const auto records = revoked_records(wanted, selected, server::wall_now());
         bool stored = true;
         for (std::span rest = records; stored && !rest.empty();) {
             const auto part = rest.first(std::min(rest.size(), kRecordsPerMulti));
@@ -455,8 +460,10 @@ asio::awaitable<http::Response> reply_to(asio::awaitable<Json> task) {
 }
 
 void add_routes(Router& router, Services& services) {
-    services.members.serve<ReportRequest>(
-        [&services](ReportRequest request) { return own_report(services.queries, std::move(request)); });
+    services.members.serve<ReportRequest>([&services](ReportRequest request) {
+        services.credentials.report_uses();
+        return own_report(services.queries, std::move(request));
+    });
     const auto route = [&services](const char* method, const char* path, auto task) {
         return Route{method, path, AccessRole::kOperator,
                      [&services, task](Call call) { return reply_to(task(services, std::move(call))); }};

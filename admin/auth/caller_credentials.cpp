@@ -16,7 +16,7 @@ namespace zabd::admin {
 
 CallerCredentials::CallerCredentials(boost::asio::io_context& io, server::Queries& queries, const ReadGate& gate,
                                      std::shared_ptr<server::CredentialBoard> board)
-    : io_(io), queries_(queries), gate_(gate), board_(std::move(board)), expiry_timer_(io) {
+    : io_(io), queries_(queries), gate_(gate), board_(std::move(board)), expiry_timer_(io), report_timer_(io) {
     board_->subscribe([this] {
         if (review_is_posted_.exchange(true)) return;
         boost::asio::post(io_, [this] {
@@ -78,7 +78,15 @@ void CallerCredentials::note_use(const std::string& fingerprint, const znode::Pr
     if (!reported_.insert(fingerprint).second) return;
     core::CredentialUse use{server::wall_now()};
     if (certificate) use = {use.at, certificate->subject, certificate->expires};
-    queries_.ask([fingerprint, use](server::CommandContext& context) { context.note_use(fingerprint, use); });
+    if (unreported_.empty()) report_timer_.start(std::chrono::seconds(1), [this] { report_uses(); });
+    unreported_.emplace_back(fingerprint, std::move(use));
+}
+
+void CallerCredentials::report_uses() {
+    if (unreported_.empty()) return;
+    queries_.ask([uses = std::exchange(unreported_, {})](server::CommandContext& context) {
+        for (const auto& [fingerprint, use] : uses) context.note_use(fingerprint, use);
+    });
 }
 
 // --- credentials that end --------------------------------------------------------------------------------------------

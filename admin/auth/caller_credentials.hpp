@@ -6,8 +6,8 @@
 //           - A certificate's idle connections close too. A token's stay, because they have no rights: the next request
 //             may bring another token, as from a proxy or in a rotation, and otherwise learns why it is refused.
 // Order     The interruption precedes every answer of the core that could show a later change (server::CredentialBoard).
-// Bounds    A change of the credentials costs a look-up for each connection. A credential's use is reported to the core
-//           once in kUseInterval.
+// Bounds    A change of the credentials costs a look-up for each connection. A credential's use is noted once in
+//           kUseInterval, and the core gets the uses in batches.
 // Threads   Used on the admin thread only.
 #pragma once
 
@@ -25,6 +25,8 @@
 #include <optional>
 #include <string>
 #include <unordered_set>
+#include <utility>
+#include <vector>
 
 namespace zabd::admin {
 
@@ -36,7 +38,10 @@ public:
     /// The references must outlive the object, and the object the run of the core.
     CallerCredentials(boost::asio::io_context& io, server::Queries& queries, const ReadGate& gate,
                       std::shared_ptr<server::CredentialBoard> board);
-    void stop() { expiry_timer_.stop(); }
+    void stop() {
+        expiry_timer_.stop();
+        report_timer_.stop();
+    }
 
     [[nodiscard]] const znode::FileTokens& file_tokens() const { return file_tokens_; }
     void set_file_tokens(znode::FileTokens tokens);
@@ -49,6 +54,8 @@ public:
     /// Returns the certificate of the request's connection, which is watched from now on. Null: it has none.
     [[nodiscard]] ClientCertificate begin(const http::Request& request);
     void watch(const http::Request& request, const Caller& caller);
+    /// Passes the uses so far to the core now, and not within a second.
+    void report_uses();
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -78,6 +85,8 @@ private:
     Clock::time_point sync_at_{};
     std::unordered_set<std::string> reported_;  // fingerprints
     Clock::time_point reported_until_{};
+    std::vector<std::pair<std::string, core::CredentialUse>> unreported_;
+    net::Timer report_timer_;
 };
 
 }  // namespace zabd::admin

@@ -51,6 +51,7 @@ bool is_signed_by(X509* certificate, const X509* issuer) {
 
 std::vector<Certificate> shared_certificates(const STACK_OF(X509) * chain) {
     std::vector<Certificate> all;
+    all.reserve(static_cast<std::size_t>(std::max(sk_X509_num(chain), 0)));
     for (int i = 0; i < sk_X509_num(chain); ++i) all.push_back(shared(sk_X509_value(chain, i)));
     return all;
 }

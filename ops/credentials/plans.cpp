@@ -236,11 +236,14 @@ void require_no_voter(const std::vector<Listed>& selected, const std::vector<Vot
     }
 }
 
-std::vector<Credential> revoked_records(const std::vector<Listed>& selected, WallTime now) {
+std::vector<Credential> revoked_records(const Revocation& wanted, const std::vector<Listed>& selected, WallTime now) {
     std::vector<Credential> records;
     for (const auto& listed : selected) {
-        if (listed.credential.revoked && listed.credential.kind != Credential::Kind::kSubject) continue;
-        auto& record = records.emplace_back(listed.credential);
+        const auto& one = listed.credential;
+        if (one.revoked &&
+            (one.kind != Credential::Kind::kSubject || holder_named(wanted.name, one) == one.fingerprint))
+            continue;
+        auto& record = records.emplace_back(one);
         record.revoked = std::max(record.revoked, std::optional(now));
     }
     return records;

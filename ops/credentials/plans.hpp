@@ -87,7 +87,9 @@ struct Voter {
 void require_no_voter(const std::vector<Listed>& selected, const std::vector<Voter>& voters,
                       const MemberReports& reports);
 
-/// The records to write. A subject's is always written again, to cover the certificates that have come since.
-[[nodiscard]] std::vector<znode::Credential> revoked_records(const std::vector<Listed>& selected, WallTime now);
+/// The records to write. A subject's is written again, to cover the certificates that have come since, unless it is named
+/// by its id.
+[[nodiscard]] std::vector<znode::Credential> revoked_records(const Revocation& wanted,
+                                                             const std::vector<Listed>& selected, WallTime now);
 
 }  // namespace zabd::ops::credentials

@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <tuple>
 #include <utility>
 
 namespace zabd::setup {
@@ -230,7 +231,7 @@ private:
             };
             const bool changes = std::ranges::any_of(bundle.files(), differs);
             if (changes) bundle.written = std::max(current_time_line(), bundle.written);
-            for (auto& [name, text] : bundle.files()) ZABD_TRY(files_.add(place / name, std::move(text)));
+            for (auto& [name, text] : bundle.files()) std::ignore = ZABD_TRY(files_.add(place / name, std::move(text)));
             report(server.host, wire::server_key(id), changes);
         }
         if (bundle.settings.get("zabd.archive.directory") == kLocalArchive &&

@@ -57,7 +57,7 @@ asio::awaitable<void> name_tenants_rule(Context& context, Failure& failure, bool
         const auto named =
             fmt::format("no access to {} for this client: {}; `whoami` shows its identities", refused.path, rule);
         const auto blame = message.find(refused.blame);
-        failure = failure.reworded(blame == std::string::npos ? message + "; " + named
+        failure = failure.reworded(blame == std::string::npos ? message.append("; ").append(named)
                                                               : message.replace(blame, refused.blame.size(), named));
         co_return;
     }

@@ -5,6 +5,7 @@
 #include "base/suggestions.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
+#include "base/token_text.hpp"
 #include "client/bundle.hpp"
 #include "client/token_source.hpp"
 #include "net/sasl/jaas.hpp"
@@ -203,7 +204,10 @@ std::optional<Token> token_of(const StoredKeys& keys) {
     if (std::getenv(kTokenVariable) == nullptr) return std::nullopt;
     const auto text = variable(kTokenVariable);
     auto lines = without_byte_order_mark(text);
-    return Token{std::string(trimmed(take_until("\r\n", lines)))};
+    const auto token = trimmed(take_until("\r\n", lines));
+    if (token.contains(znode::kTokenPrefix) && has_token(token) && !znode::looks_issued(token))
+        throw Failure(kUsage, "ZABD_TOKEN has a part of an issued token, or more than the token");
+    return Token{std::string(token)};
 }
 
 /// 0 if it is not set.

@@ -152,6 +152,8 @@ struct RestoreCommand {
             options.log_to = {config.layout().log_root()};
         }
         const auto store = ZABD_TRY(furthest_of(std::move(stores)));
+        const auto configured = from.empty() ? Stores() : stores_of(config.backup, "").value_or(Stores());
+        for (const auto& archive : configured) options.archives.push_back(archive.get());
         return backup::restore(*store, options);
     }
 

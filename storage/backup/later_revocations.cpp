@@ -85,15 +85,28 @@ void LaterRevocations::add(const LastRecords& later, bool descends) {
     });
 }
 
-void LaterRevocations::add_others(const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun) {
-    const auto& catalog = own.catalog();
+void LaterRevocations::add_archive(Store& archive, const HistoryChain& own, std::int64_t time_ms,
+                                   std::optional<HistoryId> begun) {
+    const auto read = LiveArchive{archive}.attempt([&](const Catalog& catalog) {
+        add_histories(catalog, own, time_ms, begun);
+        return true;
+    });
+    is_complete_ = is_complete_ && read;
+}
+
+void LaterRevocations::add_histories(const Catalog& catalog, const HistoryChain& own, std::int64_t time_ms,
+                                     std::optional<HistoryId> begun) {
     const auto* origin = own.history_of(zxid_);
     for (const auto& history : catalog.histories()) {
         if (&history == own.histories().front() || history.names.back().time_ms < time_ms ||
             is_or_succeeds(catalog, history, begun))
             continue;
         const HistoryChain chain(catalog, history);
-        add(read_last_records(chain), origin && chain.history_of(zxid_) == origin);
+        const auto* root = chain.history_of(zxid_);
+        const bool descends =
+            origin && root && (root == origin || (origin->real_id() != HistoryId::kNone && root->id() == origin->id()));
+        add(read_last_records(chain), descends);
+        if (descends) known_until_ms_ = std::max(known_until_ms_, history.names.back().time_ms);
     }
 }
 

@@ -36,10 +36,16 @@ public:
     void add(const LastRecords& later, bool descends);
     /// The other histories that were written from `time_ms` on. Leaves out `begun`, which another member's restore has
     /// begun from the same state, and its successors.
-    void add_others(const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun);
+    void add_others(const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun) {
+        add_histories(own.catalog(), own, time_ms, begun);
+    }
+    /// The same for all histories in another store than that of `own`.
+    void add_archive(Store& archive, const HistoryChain& own, std::int64_t time_ms, std::optional<HistoryId> begun);
 
     /// `state` is the restored one.
     void apply_to(core::ImportedState& state) const;
+    /// The end of the last history that add_others() or add_archive() has read.
+    [[nodiscard]] std::int64_t known_until_ms() const { return known_until_ms_; }
     /// Lines for the operator.
     [[nodiscard]] std::string notes() const;
 
@@ -49,6 +55,8 @@ private:
         WallTime after{};  // the revocation of its subject
     };
 
+    void add_histories(const Catalog& catalog, const HistoryChain& own, std::int64_t time_ms,
+                       std::optional<HistoryId> begun);
     void keep_latest(const znode::Credential& record);
 
     znode::CredentialTable restored_;
@@ -56,6 +64,7 @@ private:
     std::map<std::string, znode::Credential> revoked_;  // by fingerprint
     std::map<std::string, Admitted> admitted_;          // likewise
     std::size_t lost_ = 0;                              // valid credentials that the restored state lacks
+    std::int64_t known_until_ms_ = 0;
     bool is_complete_ = true;
 };
 

@@ -1,5 +1,6 @@
 #include "storage/backup/new_history.hpp"
 
+#include "base/number.hpp"
 #include "storage/backup/recovery_target.hpp"
 
 #include <fmt/format.h>
@@ -51,7 +52,14 @@ Epoch epoch_above_all(Epoch state_epoch, const NewHistoryOptions& options) {
 
 std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch) {
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so a change of any one part changes the result
-    return ((state.zxid().value * kOdd + state.state().tree.digest()) * kOdd + epoch) * kOdd;
+    auto digest = state.state().tree.digest();
+    // The tree's digest leaves these out, and a restore adds revocations that not every member's archive may have.
+    state.state().credentials.table().for_each([&](const znode::Credential& one) {
+        const auto hash = znode::fingerprint_of(one.fingerprint + znode::text_of(one));
+        digest = digest * kOdd + parse_number<std::uint64_t>(hash.substr(0, 16), 16).value_or(0);
+        return true;
+    });
+    return ((state.zxid().value * kOdd + digest) * kOdd + epoch) * kOdd;
 }
 
 NewHistoryOptions default_history_options() {
@@ -74,8 +82,10 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
         return failure(
             ErrorKind::kBadConfig,
             "the id " + history_text(*options.id) +
-                " belongs to another state: give the same source as on the first "
-                "member, and all options that were printed there. If a credential has been revoked since, begin again");
+                " belongs to another state: give the same source as on the first member, and all options that were "
+                "printed there. If the members' own archives end with different revocations of credentials, restore "
+                "all "
+                "from the one that ends last, with --from. If one has been revoked since, begin again");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.

@@ -132,8 +132,10 @@ Result<ArchivedState> read_archived_state(const HistoryChain& chain, const Resto
     LaterRevocations revocations(replay.state());
     if (last) revocations.add(*last, true);
     revocations.add_others(chain, replay.time_ms(), options.id);
-    auto notes = notes_of(replay, chain, options) + notes_on_tenants(replay, last) + revocations.notes() +
-                 NewHistory::revocation_advice("after " + time_text(end.time_ms));
+    for (auto* archive : options.archives) revocations.add_archive(*archive, chain, replay.time_ms(), options.id);
+    auto notes =
+        notes_of(replay, chain, options) + notes_on_tenants(replay, last) + revocations.notes() +
+        NewHistory::revocation_advice("after " + time_text(std::max(end.time_ms, revocations.known_until_ms())));
     return ArchivedState{.replay = std::move(replay),
                          .history = *chain.history_of(target),
                          .revocations = std::move(revocations),

@@ -30,6 +30,7 @@ struct RestoreOptions {
     std::vector<std::filesystem::path> to;        // one for each member
     std::vector<std::filesystem::path> log_to{};  // empty, or one for each entry of `to`
     RecoveryTarget target{};
+    std::vector<Store*> archives{};      // besides the source: they may have later revocations of credentials
     std::optional<HistoryId> history{};  // the history to restore, if there are several
     std::optional<Epoch> epoch{};        // these two: of the new history (new_history.hpp)
     std::optional<HistoryId> id{};

@@ -183,6 +183,8 @@ def test_the_variable_goes_to_the_client_port_only_where_it_is_meant(server, tok
     assert code == 0 and "token:" not in printed and "ZABD_TOKEN is not sent" in printed
     assert "token:" in zabctl(elsewhere, "whoami", ZABD_TOKEN_FILE=written(tmp_path / "token", token.text))[1]
     assert zabctl(server.address, "ls", "/zookeeper/quota", ZABD_TOKEN="that-of-another-member") == (0, "[]\n")
+    for damaged in (token.text[:-1], f"Bearer {token.text}"):
+        assert "ZABD_TOKEN has a part" in zabctl(server.address, "whoami", ZABD_TOKEN=damaged)[1]
 
 
 @pytest.mark.skipif(not namespaces.available(), reason="needs a network namespace")

@@ -3,8 +3,11 @@
 import contextlib
 import itertools
 import json
+import os
 import re
+import shutil
 import ssl
+import subprocess
 import time
 
 import pytest
@@ -111,6 +114,19 @@ def test_a_second_token_of_a_name_has_its_access_and_both_work(server, name):
                                                                                           ("reader", False)]
     assert all(works(server, token) for token in tokens)
     assert "belongs to the role reader" in credential(server, "issue", name, "--role", "operator", code=FAILED).stderr
+
+
+def test_a_token_that_cannot_be_written_is_an_error(server, name):
+    with open("/dev/full", "w") as full:
+        done = subprocess.run([binary(), "--server", server.address, "credential", "issue", name], stdout=full,
+                              stderr=subprocess.PIPE, text=True, env={**os.environ, "ZABD_TOKEN": OPERATOR})
+    assert done.returncode == FAILED and done.stderr.split()[-1] == listed(server, name)[0]["id"]
+
+
+def test_a_reader_is_told_that_its_role_refuses_a_write(server, name):
+    refused = run(binary(), "--server", server.address, "create", f"/{name}", code=NOT_ALLOWED,
+                  ZABD_TOKEN=issue(server, name, "--role", "reader"))
+    assert "role reader" in refused.stderr
 
 
 def test_nobody_becomes_an_operator_by_a_name_alone(server, name):
@@ -276,6 +292,8 @@ def test_a_revoked_subject_admits_only_a_certificate_that_is_added_later(server,
     for old in (seen, unseen):
         credential(server, "add", "--certificate", old.pem, code=FAILED)
     credential(server, "add", "--certificate", new.pem)
+    credential(server, "revoke", next(one["id"] for one in listed(server)
+                                      if one["kind"] == "subject" and f"CN={name}," in one["name"]))
     assert admits(server, certificates, new)
     credential(server, "revoke", name)
     assert not admits(server, certificates, new)
@@ -320,9 +338,11 @@ def test_a_revocation_waits_for_every_member_and_names_those_that_are_missing(ce
         failed = credential(server, "revoke", "second", code=FAILED)
         assert re.search(f"is stored, but .* server {voter} .* server 4 ", failed.stderr) and not works(server, second)
         assert row_of(server, issue(server, "third")).endswith("unknown")
+        successor = issue(server, "second")
         ensemble.launch(voter, 4)
         ensemble.await_all_in()
-        assert credential(server, "revoke", "second").stdout.startswith("already revoked")
+        assert credential(server, "revoke", failed.stderr.split()[-1]).stdout.startswith("already revoked")
+        assert works(server, successor)
 
 
 def check_beside_an_older_member(ensemble, old, reason):
@@ -415,6 +435,26 @@ def test_a_restore_revives_nothing_that_the_archive_has_revoked(own_server, tmp_
     zabd("restore", "--from", archive, "--to", tmp_path / "late member", *same, "--id", begun, "--epoch", epoch)
     with restored(tmp_path / "second", archive, *same) as (server, report):
         assert [works(server, token) for token in (revoked, revoked_after_restore, kept)] == [False, False, True]
+
+
+def test_members_whose_archives_end_differently_do_not_get_different_states(own_server, tmp_path):
+    archive, shorter = tmp_path / "archive", tmp_path / "shorter"
+    token, moment = issue(own_server, "a"), hex(zxid_of(own_server))
+    await_archived(own_server, archive)
+    own_server.stop()
+    shutil.copytree(archive, shorter)
+    own_server.start()
+    credential(own_server, "revoke", "a")
+    await_archived(own_server, archive)
+    own_server.stop()
+    report = zabd("restore", "--from", archive, "--to", tmp_path / "first", "--zxid", moment).stdout
+    same = ("--zxid", moment, "--id", re.findall(r"history=(\w+)", report)[1])
+    refused = zabd("restore", "--from", shorter, "--to", tmp_path / "second", *same, code=2)
+    assert "different revocations" in refused.stderr
+
+    assert "stay revoked: 1" in zabd("restore", "--config", own_server.config_file, "--from", shorter).stdout
+    own_server.start()
+    assert not works(own_server, token)
 
 
 def test_a_restore_tells_a_revoked_subject_from_its_new_certificate(certificates, tmp_path):

@@ -297,6 +297,17 @@ def test_what_a_certificate_has_open_ends_with_it(leader, follower, certificates
     assert admin.http(port, "GET", "/api/v1/whoami", token=None, context=other).status == 200
 
 
+def test_without_a_quorum_an_issued_token_gets_only_at_the_health(ensemble, leader, follower):
+    token, others = Token(leader, role="operator"), ensemble.others(ensemble.followers()[0])
+    stale = "/api/v1/tree?linearizable=false"
+    assert follower.get(stale, token.text)[0] == 200
+    ensemble.kill(*others)
+    eventually(lambda: follower.get(stale, token.text)[0] == 503)
+    assert follower.get("/api/v1/backup?stale=true", token.text)[0] == 503
+    assert follower.get("/api/v1/ensemble", token.text)[0] == follower.get(stale, OPERATOR)[0] == 200
+    ensemble.launch(*others)
+
+
 def test_a_member_that_was_down_accepts_nothing_that_may_have_been_revoked(ensemble, leader, certificates):
     number, revoked, valid = ensemble.followers()[0], Token(leader), Token(leader)
     member = ensemble.admin(number)

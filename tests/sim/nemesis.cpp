@@ -158,7 +158,13 @@ void Nemesis::fail_scrubs(Server& server) {
 
 void Nemesis::operate(Server& server) {
     auto& random = stage_.random;
-    if (random.per_mille(200)) return server.command(core::ResetStatistics{random.coin()});
+    if (random.per_mille(200)) {
+        static const znode::FileTokens kTokens{{znode::fingerprint_of("token"), znode::Role::kOperator}};
+        static const core::CredentialUse kUse;
+        server.command(core::FileTokensRead{&kTokens});
+        server.command(core::CredentialUsed{kTokens.front().fingerprint, &kUse});
+        return server.command(core::ResetStatistics{random.coin()});
+    }
     if (random.per_mille(300)) return server.command(core::StepDown{});
     core::RotateKey rotate;
     for (auto& byte : rotate.random) byte = static_cast<unsigned char>(random.next());

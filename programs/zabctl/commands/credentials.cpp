@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <map>
 #include <sstream>
 #include <string>
@@ -103,7 +104,7 @@ class CredentialCommand : public Command {
             ->type_name("NAME");
         auto* role = app.add_option("--role", of_token_["role"], "issue: application (the default), reader or operator")
                          ->type_name("ROLE");
-        app.add_option("--tenant", of_token_["tenant"], "issue: only let it read and write in this tenant")
+        app.add_option("--tenant", of_token_["tenant"], "issue: let it read and write in this tenant")
             ->type_name("NAME")
             ->excludes(role);
         app.add_option("--expires", of_token_["expires"],
@@ -223,6 +224,8 @@ class CredentialCommand : public Command {
             co_return;
         }
         output.show(made, field_text(made, "token"));
+        if (std::ferror(stdout) != 0)
+            throw Failure(kFailed, "the token could not be written, and is lost. Run: zabctl credential revoke " + id);
         if (!output.json())
             output.message(fmt::format("issued token {} for token:{} ({}). It expires {}, and is shown only this once",
                                        id, name_, access_text(made), expiry_text(made)));

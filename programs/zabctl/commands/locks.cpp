@@ -237,7 +237,7 @@ class RunUnderLock : public Command {
                                         path_)};
         // Only the recipe's text tells which node or step was refused.
         const bool refused = error.code() == client::Errc::kNoAuth || error.code() == client::Errc::kBadArguments;
-        const auto failure = failure_of(error.code(), path_);
+        auto failure = failure_of(error.code(), path_);
         if (!refused) return failure;
         const Failure told(failure.code(), printable(error.what()));
         return failure.refused() ? told.refused_at(path_, failure.what()) : told;

@@ -130,7 +130,7 @@ std::string amount_text(const Json& amount, bool in_bytes) {
     auto scaled = amount.get<double>();
     if (!in_bytes || scaled < 1024) return amount.dump();
     std::size_t unit = 0;
-    for (scaled /= 1024; scaled >= 1024 && unit + 1 < kUnits.size(); scaled /= 1024) ++unit;
+    for (scaled /= 1024; scaled >= 1024 && unit + 1 < kUnits.size(); ++unit) scaled /= 1024;
     return fmt::format("{:.4g}{}", scaled, kUnits.at(unit));
 }
 
