@@ -138,6 +138,7 @@ void AclInheritance::tick(Instant now) {
 
 void AclInheritance::advance(RequestQueue& queue, std::string& out) {
     ZABD_ASSERT(out.empty());
+    if (trial_ != 0 && !queue.is_awaited(trial_)) trial_ = 0;  // it will not be sent again, and may be held for long
     if (server_ == Server::kInherits || holds()) return;
     if (batch_last_ != 0) send_rewritten(queue, out);
     const auto next = queue.unsent_at(0);

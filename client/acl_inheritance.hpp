@@ -7,6 +7,7 @@
 //           Digests that the server hides are left out. Below a parent whose ACL it cannot read, only the creator has
 //           access. If that leaves no entry, the create fails with kNoAuth.
 // Order     Nothing is sent after a trial or a lookup until its reply, so a refused trial is sent again in its place.
+//           A trial that has timed out or was cancelled holds nothing up.
 //           A lookup follows all earlier requests of the session. One round of them serves a batch of requests, which
 //           ends before a create whose parent the batch itself creates, deletes or gives an ACL.
 // Errors    If a new leader refuses what the former one accepted, and later requests are already sent, the refused ones

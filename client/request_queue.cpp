@@ -93,6 +93,11 @@ RequestQueue::Queued RequestQueue::view_of(const Entry& entry) const {
                                              static_cast<std::size_t>(entry.end - begin))};
 }
 
+bool RequestQueue::is_awaited(RequestNumber number) const {
+    const auto entry = std::ranges::lower_bound(entries_, number, {}, &Entry::number);
+    return entry != entries_.end() && entry->number == number && entry->call;
+}
+
 bool RequestQueue::take_back_first() {
     const auto& entry = entries_.front();
     if (!entry.call || entry.end != sent_) return false;

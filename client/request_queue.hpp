@@ -66,6 +66,8 @@ public:
     /// The request to which the next reply belongs. There must be one.
     [[nodiscard]] Queued first() const { return view_of(entries_.front()); }
     [[nodiscard]] bool first_inherits() const { return entries_.front().inherits; }
+    /// Whether a caller still waits for this request.
+    [[nodiscard]] bool is_awaited(RequestNumber number) const;
     /// Makes that request unsent again. False: it was cancelled, or something was sent after it.
     [[nodiscard]] bool take_back_first();
 

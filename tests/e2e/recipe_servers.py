@@ -48,7 +48,7 @@ def check_contenders(processes, turns):
     try:
         for process in processes:
             output, _ = process.communicate(timeout=CONTENDER_SECONDS_MAX)
-            assert output == f"turns={turns} crowded=0\n"
+            assert output == f"turns={turns} crowded=0\n", output
     finally:
         for process in processes:
             process.kill()

@@ -9,7 +9,7 @@ import harness
 from compiling import pkg_config
 
 LISTED = pathlib.Path(__file__).resolve().parents[2] / "client/public_headers.txt"
-HEADERS_MAX = 62
+HEADERS_MAX = 63
 
 
 def installed(prefix):

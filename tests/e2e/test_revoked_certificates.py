@@ -148,7 +148,9 @@ def test_the_other_ports_refuse_it_and_end_its_connections(by, secured, certific
         ticket = scrape(scraping)
         assert verdict(ports["metrics"], tls, ticket) == "resumed"
         leaders = secured.ports[secured.ensemble.leader()]
-        links = [stack.enter_context(dial(port, tls)) for port in (ports["election"], leaders["quorum"])]
+        dialled = (ports["election"], leaders["quorum"])
+        links = [stack.enter_context(dial(port, tls)) for port in dialled]
+        assert all(verdict(port, tls) == "accepted" for port in dialled)       # so the earlier handshakes are over too
         if by == "key":
             revoke(server, former)
         else:

@@ -83,7 +83,7 @@ ROUTES = api({
                                                                "version": -1}]}),
                    Row("multi", {OWNER, READS}, body={"operations": [{"op": "check", "path": "NODE", "version": 0}]})],
     "POST copy*": [Row("copyNODE", {OWNER}, body={"to": "NODE-copy"}),
-                   Row("copyNODE", {OWNER, READS}, body={"to": "/open/CALLER"})],
+                   Row("copyNODE", {OWNER, READS}, body={"to": "/open/CALLER", "leave_open": True})],
     "POST move*": [Row("moveNODE", {OWNER}, body={"to": "NODE-moved"})],
     "POST import*": [Row("importNODE/new", {OWNER}, body="EXPORT")],
     "POST locks/*": [Row("locksNODE/lock", {OWNER}, body={"wait_ms": 0})],
