@@ -10,7 +10,7 @@
 //           A trial that has timed out or was cancelled holds nothing up.
 //           A lookup follows all earlier requests of the session. One round of them serves a batch of requests, which
 //           ends before a create whose parent the batch itself creates, deletes or gives an ACL.
-// Errors    If a new leader refuses what the former one accepted, and later requests are already sent, the refused ones
+// Errors    If a new leader refuses what the former one accepted, and later writes are already sent, the refused ones
 //           fail with kNotSent.
 // Effects   none.
 #pragma once

@@ -346,6 +346,7 @@ void Protocol::handle_reply(std::string_view frame, Instant now) {
             return;
         default: break;
     }
+    if (queue_.drop_void_reply()) return;
     if (!queue_.expects(header.xid)) {
         fault_ = "the server replied to another request than the next one";
         return;

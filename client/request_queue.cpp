@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "client/error.hpp"
 #include "client/request_maker.hpp"
+#include "wire/feed.hpp"
 #include "wire/frame.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"
@@ -99,9 +100,18 @@ bool RequestQueue::is_awaited(RequestNumber number) const {
 }
 
 bool RequestQueue::take_back_first() {
-    const auto& entry = entries_.front();
-    if (!entry.call || entry.end != sent_) return false;
-    sent_ = entry.begin;
+    const auto& first = entries_.front();
+    if (!first.call) return false;
+    auto end = first.end;
+    std::size_t reads = 0;
+    for (auto next = entries_.begin() + 1; end < sent_ && next != entries_.end(); ++next, ++reads) {
+        const bool begins_feed = view_of(*next).frame.ends_with(wire::kSubtreeMark);
+        if (next->begin != end || !next->repeatable || begins_feed) return false;
+        end = next->end;
+    }
+    if (end != sent_) return false;
+    sent_ = first.begin;
+    void_replies_ = reads;
     return true;
 }
 
@@ -180,6 +190,7 @@ void RequestQueue::abandon() {
 
 RequestQueue::Rewound RequestQueue::rewind(bool retry_reads) {
     guard_error_ = {};
+    void_replies_ = 0;
     const auto sent_before = std::exchange(sent_, base_);
     Rewound rewound;
     rewound.lost = extract_lost([&](const Entry& entry) {

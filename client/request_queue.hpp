@@ -68,8 +68,10 @@ public:
     [[nodiscard]] bool first_inherits() const { return entries_.front().inherits; }
     /// Whether a caller still waits for this request.
     [[nodiscard]] bool is_awaited(RequestNumber number) const;
-    /// Makes that request unsent again. False: it was cancelled, or something was sent after it.
+    /// Makes that request unsent again, with the reads after it. False: it was cancelled, or something else was sent after it.
     [[nodiscard]] bool take_back_first();
+    /// Whether the next reply belongs to such a read, and is to be ignored. Counts it.
+    [[nodiscard]] bool drop_void_reply() { return void_replies_ != 0 && void_replies_-- != 0; }
 
     /// A request that has got its reply.
     struct Answered {
@@ -154,6 +156,7 @@ private:
     std::uint64_t sent_ = 0;       // position of the first byte that is not sent yet; never below base_
     std::deque<Entry> entries_;    // in the order of their numbers and of their bytes
     std::error_code guard_error_;  // of the guard that was answered last, until its request is answered
+    std::size_t void_replies_ = 0;
     RequestNumber last_number_ = 0;
     Xid last_xid_ = 0;
 };

@@ -264,6 +264,25 @@ TEST_CASE("when a new leader refuses, no create is sent again after a later requ
     CHECK(last->waits());
 }
 
+TEST_CASE("when a new leader refuses, the reads after a create are sent again behind it", "[client][inherit]") {
+    Inheriting talk;
+    talk.create("/a");
+    talk.lines();
+    talk.reply();
+    const auto create = talk.create("/b");
+    const auto read = talk.ask(talk.make.exists("/b", {}));
+    CHECK(talk.lines() == Lines{"/b parent", "other /b"});
+    talk.reply(ErrorCode::kInvalidAcl);
+    talk.reply(ErrorCode::kNoNode);
+    CHECK((create->waits() && read->waits()));
+    CHECK(talk.lookups() == Lines{"getACL /"});
+    talk.reply(kOfAnn);
+    CHECK(talk.lines() == Lines{"/b ann:31", "other /b"});
+    talk.reply(ErrorCode::kNodeExists);
+    talk.reply(ErrorCode::kNoAuth);
+    CHECK((*create == Errc::kNodeExists && *read == Errc::kNoAuth));
+}
+
 TEST_CASE("a server that has refused gets another trial later", "[client][inherit]") {
     Inheriting talk;
     talk.create("/a");
