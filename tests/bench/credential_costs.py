@@ -79,7 +79,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--credentials", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=15)
-    parser.add_argument("--times", type=int, default=1000, help="of an operation in a round")
+    parser.add_argument("--times", type=int, default=200, help="of an operation in a round")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="zabd-credentials-") as name, contextlib.ExitStack() as ends:
         certificates = secured.Certificates(pathlib.Path(name))
