@@ -264,13 +264,13 @@ wire::TenantServer TenantQueries::server_for(znode::Identities caller) const {
 
 TenantAnswer TenantQueries::list(const std::string& from, znode::Identities caller) const {
     constexpr std::size_t kItemsPerTenant = 4;
-    constexpr std::size_t kPageBytes = 128 << 10;
+    constexpr std::size_t kAnswerBytes = 128 << 10;
     TenantAnswer answer;
     std::size_t items = 0;
     std::size_t bytes = 0;
     const auto add = [&](const znode::Tenant& tenant) {
         if (answer.more || tenant.name < from) return;
-        answer.more = items >= kPageItems || bytes >= kPageBytes;
+        answer.more = items >= kPageItems || bytes >= kAnswerBytes;
         if (answer.more) {
             answer.next.name = tenant.name;
             return;
