@@ -86,7 +86,7 @@ struct Party {
         return pem_of(::PEM_write_bio_PrivateKey, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
     }
 
-    Key key{EVP_EC_gen("P-256")};
+    Key key{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")};
     Certificate certificate{::X509_new()};
 };
 using enum Party::Kind;
