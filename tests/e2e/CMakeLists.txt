@@ -20,7 +20,8 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
         set(without_zabctl " and not its_client")       # that program is not built
     else()
-        list(APPEND names recipes zabctl zabctl_top backup_stores hot_restart tls http_connections http_roles admin_events)
+        list(APPEND names recipes zabctl zabctl_top backup_stores hot_restart tls http_connections http_roles admin_events
+            credentials http_credentials revoked_certificates)
         if(NOT ZABD_SANITIZE STREQUAL thread)       # which takes minutes for one command on these trees
             list(APPEND names large_trees)
         endif()
