@@ -71,7 +71,11 @@ public:
     /// Makes that request unsent again, with the reads after it. False: it was cancelled, or something else was sent after it.
     [[nodiscard]] bool take_back_first();
     /// Whether the next reply belongs to such a read, and is to be ignored. Counts it.
-    [[nodiscard]] bool drop_void_reply() { return void_replies_ != 0 && void_replies_-- != 0; }
+    [[nodiscard]] bool drop_void_reply() {
+        if (void_replies_ == 0) return false;
+        --void_replies_;
+        return true;
+    }
 
     /// A request that has got its reply.
     struct Answered {

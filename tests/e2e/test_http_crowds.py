@@ -92,7 +92,7 @@ def test_callers_at_one_address_wait_for_the_same_fsync(delay, sessions):
         assert fsyncs <= CALLERS / 10
         own = [answer.json()["secret"] for answer in opened]
         secrets = list(enumerate(own if sessions == "one each" else own[:1] * CALLERS))
-        if sessions == "one for all":       # a connection's first create goes alone, to learn whether ACLs are inherited
+        if sessions == "one for all":       # a connection's first create goes alone: it asks whether ACLs are inherited
             assert server.http("POST", "/api/v1/tree/own", source=ANN, headers={"X-Zabd-Session": own[0]}).status == 201
         assert together([("POST", f"tree/n{n}", secret, None) for n, secret in secrets], 201)[1] <= CALLERS / 10
         grants, _ = together([("POST", f"locks/n{n}", secret, None) for n, secret in secrets], 200)
