@@ -214,7 +214,8 @@ class Stage:
     def standalone(self, order: dict) -> dict:
         """Starts a server without an archive that everybody may read. With `purged`, its log has lost its beginning."""
         directory = pathlib.Path(tempfile.mkdtemp(dir=self.ensemble[1].directory), "standalone")
-        config = {"zabd.admin.operatorToken": admin.OPERATOR, "zabd.admin.anonymousReaders": harness.HOST}
+        config = {"zabd.admin.operatorToken": admin.OPERATOR, "zabd.admin.anonymousReaders": harness.HOST,
+                  "zabd.log.retainMiB": 0}
         server = self._ends.enter_context(admin.admin_server(directory, config, tokens=False))
         if order.get("purged"):
             first_segment = min(directory.rglob("zabd/log/*.log"))
