@@ -275,4 +275,5 @@ def test_of_a_week_only_the_needed_objects_are_fetched(tmp_path, remote):
     assert f"restored zxid={73 * 360:#x} " in said
     asked = (tmp_path / "asked").read_text()
     assert 360 <= asked.count(".log") < 3 * 360 + 30 and asked.count("--ask-password") < 3 * 29 + 15
-    assert len(re.findall(r"^(?!.*--count).*\.base", asked, re.MULTILINE)) == 1
+    target, last = re.findall(r"^(?!.*--count).* (\S+\.base)", asked, re.MULTILINE)
+    assert target < last == max(remote.objects.glob("*.base")).name        # which has the later revocations
