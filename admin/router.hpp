@@ -51,6 +51,11 @@ struct Caller : server::LocalClient {
     AccessRole role = AccessRole::kNobody;
     std::string user;  // as in the audit log: "digest:ben", "token:operator", "anonymous"
     std::optional<WallTime> token_expires{};
+
+    /// For routes that change the ensemble's own nodes, whose ACLs need not name an operator's token.
+    void let_operators_token_act_as_super() {
+        if (role == AccessRole::kOperator && user.starts_with("token:")) identities.push_back({"super", ""});
+    }
 };
 
 struct Call {

@@ -116,10 +116,7 @@ asio::awaitable<std::optional<http::Response>> try_limit_change(client::Client& 
 asio::awaitable<http::Response> change_limit(Services& services, Call call) {
     const auto change = limit_change_of(call);
     if (!change) throw BadRequest{change.error().where};
-    // The token acts as the super user, because no ACL can name a token. That also exempts it from the rate limit that
-    // it may be about to remove.
-    if (call.caller.role == AccessRole::kOperator && call.caller.user.starts_with("token:"))
-        call.caller.identities.push_back({"super", ""});
+    call.caller.let_operators_token_act_as_super();  // also exempts it from the rate limit that it may remove
     const auto writer = co_await services.sessions.shared_only(call);
     for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {
         auto response = co_await try_limit_change(*writer, *change);

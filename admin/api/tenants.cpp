@@ -175,10 +175,8 @@ ops::tenants::Nodes nodes_parameter(const http::Request& request) {
     return !nodes ? kRefuse : nodes == "delete" ? kDelete : kLeaveOpen;
 }
 
-/// The token acts as the super user, because no ACL can name a token.
 asio::awaitable<CallerClient> tenant_writer(Services& services, Call& call) {
-    if (call.caller.role == AccessRole::kOperator && call.caller.user.starts_with("token:"))
-        call.caller.identities.push_back({"super", ""});
+    call.caller.let_operators_token_act_as_super();
     return services.sessions.shared_only(call);
 }
 

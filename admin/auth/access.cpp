@@ -6,6 +6,7 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "config/key_values.hpp"
+#include "wire/auth_refusals.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/super_password.hpp"
 
@@ -203,7 +204,7 @@ const Ending* ending_of(znode::TokenCheck::Verdict verdict) {
 }
 
 const Ending* KnownCredentials::ending_of(const znode::PresentedCertificate& certificate) const {
-    static constexpr Ending kRevoked{"CertificateRevoked", "the certificate has been revoked"};
+    static constexpr Ending kRevoked{"CertificateRevoked", wire::kCertificateRevoked};
     static constexpr Ending kExpired{"CertificateExpired", "the certificate has expired"};
     return table.is_revoked(certificate) ? &kRevoked : now >= certificate.expires ? &kExpired : nullptr;
 }

@@ -84,8 +84,7 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
             "the id " + history_text(*options.id) +
                 " belongs to another state: give the same source as on the first member, and all options that were "
                 "printed there. If the members' own archives end with different revocations of credentials, restore "
-                "all "
-                "from the one that ends last, with --from. If one has been revoked since, begin again");
+                "all from the one that ends last, with --from. If one has been revoked since, begin again");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.
