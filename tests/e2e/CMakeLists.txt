@@ -74,7 +74,7 @@ zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavaila
     migrate migration_guide mixed_failures mixed_heavy nginx_timeout recipe_sweeps)
 
 # Tests with a mark of pytest.ini get an entry of their own, with the label of that mark.
-set(full "(needs_java|mark\\.full)")
+set(full "(needs_java|either_rclone|mark\\.full)")
 file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS test_*.py */test_*.py)
 foreach(file ${files})
     string(REGEX REPLACE "test_(.*)\\.py$" "\\1" name ${file})

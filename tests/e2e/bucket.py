@@ -1,33 +1,36 @@
-"""A bucket in `rclone serve s3`. Debian 12's rclone lacks that server, so `scripts/setup full` gets a later one."""
+"""A bucket as zabd is given one: its address and credentials, and the server of s3_server.py.
+
+    with Bucket(directory, rules=Rule.KMS | Rule.NO_DELETE) as bucket:
+        bucket.cold["zk/" + name] = "GLACIER"
+        bucket.fault = lambda request: Fault("SlowDown") if request.operation == "GET" else None
+        bucket.write_credentials(AWS_SESSION_TOKEN=EXPIRED_TOKEN)
+
+The fixture `either_rclone` runs a test with Debian's rclone and with the current one.
+"""
 
 import os
 import pathlib
-import subprocess
 from typing import Self
 
-import pytest
-
 import harness
-from waiting import eventually
+from s3_server import BUCKET, KEY, SECRET, Rule, S3Server
 
-SERVER = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "zabd/rclone/bin/rclone"
-KEY, SECRET = "test-access-key", "test-secret-key"
+CURRENT_RCLONE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "zabd/rclone/bin"
 
 
-class Bucket:
-    """Its objects are the files in `objects`."""
+class Bucket(S3Server):
+    """The objects at its address are the files in `objects`."""
 
-    def __init__(self, directory: pathlib.Path, encrypted: bool = False, host: str = harness.HOST) -> None:
-        if not SERVER.exists():
-            pytest.skip("no S3 server: install micromamba and run scripts/setup full")
+    def __init__(self, directory: pathlib.Path, encrypted: bool = False, host: str = harness.HOST,
+                 rules: Rule = Rule(0)) -> None:
+        port = harness.free_port()
+        super().__init__(directory / "root", host, port, rules)
         self._directory = directory
-        self._port = harness.free_port()
-        self._endpoint = f"{host}:{self._port}"
-        self.objects = directory / "root/bucket/zk"
+        self.objects = directory / "root/zk"
         self.objects.mkdir(parents=True)
-        self.address = ("crypt+" if encrypted else "") + "s3://bucket/zk"
+        self.address = ("crypt+" if encrypted else "") + f"s3://{BUCKET}/zk"
         self.variables = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET,
-                          "AWS_ENDPOINT_URL": f"http://{self._endpoint}",
+                          "AWS_ENDPOINT_URL": f"http://{host}:{port}",
                           "AWS_EC2_METADATA_DISABLED": "true", "ZABD_CRYPT_PASSWORD": "a test password"}
         self.write_credentials()
 
@@ -41,17 +44,13 @@ class Bucket:
         new.write_text("".join(f"{name}={value}\n" for name, value in {**self.variables, **changes}.items()))
         new.rename(new.with_suffix(".env"))
 
-    def start(self) -> Self:
-        with (self._directory / "server.log").open("w") as log:
-            self.process = subprocess.Popen(
-                [SERVER, "serve", "s3", self._directory / "root", "--addr", self._endpoint,
-                 "--auth-key", f"{KEY},{SECRET}", "--config", ""], stdout=log, stderr=log)
-        eventually(lambda: harness.listens(self.process.pid, self._port))
-        return self
+    def names(self, part: str = "") -> list[str]:
+        """Of the objects, in their order."""
+        return sorted(name for name in os.listdir(self.objects) if part in name)
 
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+    def start(self) -> Self:
+        self.listen()
+        return self
 
     def __enter__(self) -> Self:
         return self.start()

@@ -13,6 +13,7 @@ import sys
 import pytest
 
 import harness
+from bucket import CURRENT_RCLONE
 from compiling import cache_environment
 from realm import Realm
 from secured import Certificates
@@ -66,6 +67,15 @@ def server_kind(request):
 def only_zabd(server_kind):
     if server_kind != "zabd":
         pytest.skip("a property of zabd alone")
+
+
+@pytest.fixture(params=("debian", pytest.param("current", marks=pytest.mark.full)))
+def either_rclone(request, monkeypatch):
+    """Puts that rclone first in PATH, and gives its name."""
+    if request.param == "current":
+        assert (CURRENT_RCLONE / "rclone").exists(), "no current rclone: install micromamba, and run scripts/setup full"
+        monkeypatch.setenv("PATH", f"{CURRENT_RCLONE}:{os.environ['PATH']}")
+    return request.param
 
 
 @pytest.fixture

@@ -1,10 +1,9 @@
-"""Backups and archives in an S3 bucket, plain and encrypted, with Debian's rclone as the client."""
+"""Backups and archives in an S3 bucket, plain and encrypted."""
 
 import os
 import pathlib
 import shlex
 import shutil
-import signal
 import time
 
 import pytest
@@ -13,8 +12,9 @@ import harness
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from backups import create, metric, run, zabctl, zabd
-from bucket import SECRET, SERVER, Bucket
+from bucket import Bucket
 from every_kind import tree_of
+from s3_server import SECRET, Fault
 from waiting import eventually
 from writers import Writer, lost
 
@@ -95,9 +95,7 @@ def test_a_backup_goes_into_a_bucket_and_comes_back_by_its_address(tmp_path):
                                  **variables).stderr
 
 
-@pytest.mark.parametrize("rclone", ("/usr/bin", SERVER.parent), ids=("debian", "later"))
-def test_a_server_undoes_from_its_bucket_and_notices_changes_there(tmp_path, monkeypatch, rclone):
-    monkeypatch.setenv("PATH", f"{rclone}:{os.environ['PATH']}")
+def test_a_server_undoes_from_its_bucket_and_notices_changes_there(tmp_path, either_rclone):
     with (Bucket(tmp_path / "s3", encrypted=True) as bucket,
           admin_server(tmp_path / "server", bucket.keys(logIntervalMs=3_600_000)) as server):
         create(server, "/app", "/app/kept")
@@ -122,10 +120,10 @@ def test_a_store_that_hangs_holds_up_neither_clients_nor_the_directory(tmp_path)
     with (Bucket(tmp_path / "s3") as bucket,
           admin_server(tmp_path / "server", bucket.keys(directory=tmp_path / "volume")) as server):
         zabctl(server, "archive", "now")
-        bucket.process.send_signal(signal.SIGSTOP)
+        bucket.fault = lambda _: Fault(stalls=True)
         create(server, "/served")
         assert server.stop() == 0 and "the archive lacks" in server.log_text()
-        bucket.process.send_signal(signal.SIGCONT)
+        bucket.fault = None
         assert f"using {tmp_path}/volume" in zabd("restore", "--config", server.config_file).stderr
         assert "/served" in tree_of(server.start())
 

@@ -8,11 +8,12 @@ import pytest
 
 import by_hand
 import production
-from bucket import KEY, SECRET, Bucket
+from bucket import Bucket
 from containers import BRIDGE
 from debian_tree import CommandFailed, package, tarball
 from manual import block
 from production import CONFIGURATION, DATA, as_app, check_service, host, lasting_session
+from s3_server import KEY, SECRET
 
 pytestmark = [pytest.mark.long, pytest.mark.production]
 
