@@ -20,6 +20,7 @@ public:
         return storage::open_input(files_, traits().staging / name);
     }
     Result<std::vector<std::string>> list() override { return files_.list(traits().staging); }
+    [[nodiscard]] std::optional<ObjectInfo> info_of(const std::string& name) const override;
     Result<void> remove(std::span<const std::string> names) override;
     [[nodiscard]] bool was_just_written(const std::string& name) const override;
 

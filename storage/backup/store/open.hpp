@@ -30,4 +30,11 @@ struct StoreOptions {
 [[nodiscard]] std::unique_ptr<Store> open_command_store(std::string command, StoreOptions options);
 [[nodiscard]] std::unique_ptr<Store> open_rclone_store(const std::string& address, StoreOptions options);
 
+/// Whether rclone is installed, and can do what the address and the variables ask for. It sends no request. The error
+/// names the version that can.
+Result<void> check_rclone(const std::string& address, const StoreOptions& options);
+/// After check_rclone(), lists the store, decrypts one of its newest files, and writes, reads and removes a small object.
+/// It needs no local directory. That object stays if deleting is forbidden, and no listing shows it.
+Result<void> prove_store(const std::string& address, const StoreOptions& options);
+
 }  // namespace zabd::backup

@@ -176,4 +176,14 @@ std::unique_ptr<Store> open_rclone_store(const std::string& address, StoreOption
     return std::make_unique<RcloneStore>(address, std::move(options));
 }
 
+Result<void> check_rclone(const std::string& address, const StoreOptions& options) {
+    ZABD_TRY(Rclone(address, options).run(address, {"version"}));
+    return {};
+}
+
+Result<void> prove_store(const std::string& address, const StoreOptions& options) {
+    ZABD_TRY(RcloneStore(address, options).list());
+    return {};
+}
+
 }  // namespace zabd::backup
