@@ -201,6 +201,10 @@ class Server:
         """Waits until what the server printed has the regular expression."""
         eventually(lambda: re.search(pattern, self.log_text()), lambda: f"no '{pattern}' in:\n{self.log_text()}", timeout)
 
+    def await_logged(self, text):
+        """The same for plain text. A thread writes the log, so a line may follow the answer that it explains."""
+        self.await_in_log(re.escape(text))
+
     def word(self, word, timeout=SECONDS):
         """The answer to a four-letter word, as far as the whitelist allows it."""
         return four_letter_word(self.port, word, self.host, timeout)

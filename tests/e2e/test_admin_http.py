@@ -429,7 +429,7 @@ def test_a_port_that_is_taken_is_an_error_only_if_it_was_asked_for(tmp_path):
         server = harness.zabd(tmp_path, config=admin_config(port))
         server.launch()
         assert server.process.wait(SECONDS) == EXIT_UNEXPECTED
-        assert re.search(rf"admin: cannot listen on 127.0.0.1:{port}", server.log_text())
+        server.await_in_log(rf"admin: cannot listen on 127.0.0.1:{port}")
 
 
 def test_the_usual_port_being_taken_is_only_warned_about(tmp_path):
@@ -509,7 +509,7 @@ def test_a_certificate_that_cannot_be_used_ends_the_start(tmp_path, certificate)
                               config=admin_config(harness.free_port()) | tls_config(certificate) | change)
         server.launch()
         assert server.process.wait(SECONDS) == EXIT_USAGE
-        assert text in server.log_text()
+        server.await_logged(text)
 
 
 # --- a server in trouble ---

@@ -99,7 +99,7 @@ def test_a_command_that_hangs_holds_up_neither_clients_nor_the_end(tmp_path: pat
         eventually((tmp_path / "begun").exists)
         create(server, "/served")
         assert server.stop() == 0
-        assert "the archive lacks the transactions up to zxid=0x3: it did not finish" in server.log_text()
+        server.await_logged("the archive lacks the transactions up to zxid=0x3: it did not finish")
 
 
 def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib.Path) -> None:
@@ -227,7 +227,8 @@ def test_verify_compares_the_trees_of_the_members(tmp_path: pathlib.Path) -> Non
     with harness.zabd(tmp_path / "alone") as alone:
         create(alone, "/same")
     for number, member in ensemble.members.items():  # with the same zxids
-        shutil.copytree(alone.data_dir / "zabd", member.data_dir / "zabd")
+        # With its origin it would be a file copy, which takes its next epoch from the clock.
+        shutil.copytree(alone.data_dir / "zabd", member.data_dir / "zabd", ignore=shutil.ignore_patterns("origin*"))
         with harness.zabd(tmp_path / "alone", dataDir=member.data_dir) as server:
             create(server, "/odd" if number == 1 else "/even")
     for number in (2, 3):  # and the same timelines, so that it is no fork

@@ -55,7 +55,7 @@ def test_a_standalone_server_reuses_no_zxid_after_a_copy_was_put_back(tmp_path, 
     with server:
         assert "/early" in tree_of(server) and "/late" not in tree_of(server)
         assert zxid_of(server) >> 32 > last >> 32
-        assert "locks and other ephemerals wait" in server.log_text()
+        server.await_logged("locks and other ephemerals wait")
     with server:
         assert server.log_text().count("the data are a file copy") == 1
 
@@ -65,7 +65,7 @@ def test_a_copy_of_the_log_alone_is_recognised(tmp_path):
         create(server, "/a")
     run("sh", "-c", 'cp -a "$0" "$0.new" && rm -r "$0" && mv "$0.new" "$0"', tmp_path / "log")
     with server:
-        assert "the data are a file copy" in server.log_text()
+        server.await_logged("the data are a file copy")
 
 
 @pytest.mark.parametrize("command", ['chown -Rh "$(id -u)" "$0" && chmod -R g+w "$0"', 'find "$0" -exec touch {} +',

@@ -218,7 +218,7 @@ def test_a_running_server_survives_a_zeroed_page(finder, tmp_path: pathlib.Path)
         create(server, "/later")
         nodes = tree_of(server.server)
         assert server.stop() == 0
-        assert "written anew from memory" in server.log_text()
+        server.await_logged("written anew from memory")
         assert tree_of(server.start()) == nodes
         zabctl(server, "backup", tmp_path / "backups")
 

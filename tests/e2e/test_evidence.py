@@ -77,7 +77,7 @@ def test_an_emptied_server_waits_beside_its_archive_until_it_is_initialized(tmp_
     (server.data_dir / "initialize").touch()
     with server:
         assert "/precious" not in tree_of(server)
-        assert "locks and other ephemerals wait" in server.log_text()
+        server.await_logged("locks and other ephemerals wait")
 
 
 def test_one_members_archive_keeps_all_from_founding_an_ensemble(tmp_path):
@@ -170,7 +170,7 @@ def test_a_first_start_does_without_its_archive(tmp_path):
     (tmp_path / "not-mounted").mkdir()
     with harness.zabd(tmp_path, {"zabd.archive.directory": tmp_path / "not-mounted" / "archive"}) as server:
         create(server, "/a")
-        assert "not-mounted/archive: could not be read" in server.log_text()
+        server.await_logged("not-mounted/archive: could not be read")
 
 
 def test_a_first_start_grants_locks_before_it_has_created_the_archive_beside_its_data(tmp_path):

@@ -146,7 +146,7 @@ def test_an_old_process_that_hangs_is_killed(halt, step):
 def test_a_server_whose_checkpoint_hangs_refuses_and_never_pauses(halt):
     halted = halt("standalone", "writing-the-checkpoint", old_keys={TIMEOUT: 500}, new_keys=ENDLESS)
     assert halted.new.wait(SECONDS) == 1
-    assert "its checkpoint is not written in time" in halted.server.log_text()
+    halted.server.await_logged("its checkpoint is not written in time")
     halted.assert_served_by(halted.old)
     assert halted.writer.connections == 1
 
@@ -218,4 +218,4 @@ def test_an_archive_that_wakes_up_after_a_failed_take_over_is_whole(only_zabd, t
 def test_an_archive_that_hangs_does_not_hold_up_a_stop(only_zabd, tmp_path):
     with with_hanging_archive(tmp_path) as (server, _, _):
         assert server.stop() == 0
-        assert "the archive lacks the transactions" in server.log_text()
+        server.await_logged("the archive lacks the transactions")

@@ -160,7 +160,7 @@ def test_a_server_refuses_if_its_own_certificate_is_gone(only_zabd, certificates
     with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": own})) as server:
         server.write_config(**{"ssl.keyStore.location": own.rename(tmp_path / "moved.pem")})
         assert begin_by_command(server).wait(SECONDS) == 1
-        assert f"it could not resume if this process failed: {own}" in server.log_text()
+        server.await_logged(f"it could not resume if this process failed: {own}")
         shutil.copy(certificates.server.pem, own)
         server.replace()
 
@@ -284,7 +284,7 @@ def test_at_the_limit_of_open_files_one_of_the_two_keeps_all_clients(only_zabd, 
             WAYS[way](server)
         else:
             assert begin_by_command(server).wait(SECONDS) == 1
-            assert "limit of open files is too low" in server.log_text()
+            server.await_logged("limit of open files is too low")
         for link in links:
             link.result(Op.EXISTS, wire.exists("/"))
 
@@ -393,7 +393,7 @@ def test_no_clients_are_taken_from_another_process_that_has_the_servers_socket(o
         if runs:
             server.start().await_in_log("hot restart is unavailable")
             assert begin_by_command(server).wait(SECONDS) == 1
-            assert "another process has taken the name of its socket" in server.log_text()
+            server.await_logged("another process has taken the name of its socket")
         else:
             server.launch("--take-over")
             server.await_in_log("no server runs with this data directory")

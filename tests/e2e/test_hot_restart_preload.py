@@ -145,13 +145,13 @@ def test_a_stop_of_the_old_process_ends_both(begin: Begin, when: str) -> None:
     assert restart.server.stop() == 0
     restart.stall.end()
     assert restart.new.wait(SECONDS) == 1
-    assert "refuses: it was told to stop" in restart.server.log_text()
+    restart.server.await_logged("refuses: it was told to stop")
 
 
 def test_only_one_process_preloads_at_a_time(begin: Begin) -> None:
     restart = begin()
     assert begin_by_command(restart.server).wait(SECONDS) == 1
-    assert "refuses: another hot restart is in progress" in restart.server.log_text()
+    restart.server.await_logged("refuses: another hot restart is in progress")
     restart.finish()
     restart.assert_client_noticed_nothing()
 

@@ -116,7 +116,7 @@ def test_sigterm_ends_a_server_whose_disk_hangs_and_no_acknowledged_write_is_los
         create(server, "/a")
         stall.at(f"any {server.data_dir}")
         assert server.stop() == 1
-        assert f"ends without waiting longer for {server.data_dir}" in server.log_text()
+        server.await_logged(f"ends without waiting longer for {server.data_dir}")
     stall.end()
     with server, wire.open_session(server) as link:
         link.result(Op.EXISTS, wire.path_and_watch("/a"))

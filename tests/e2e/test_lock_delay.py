@@ -55,7 +55,7 @@ def test_the_log_says_why_a_held_create_was_slow(tmp_path):
     with recovered(tmp_path, 5000) as server, wire.open_session(server) as link:
         link.result(Op.CREATE, wire.create("/lock", flags=Mode.EPHEMERAL))
         server.await_in_log("slow request")
-        assert " lock_delay_ms=" in server.log_text()
+        server.await_logged(" lock_delay_ms=")
 
 
 def test_a_held_contender_keeps_waiting_through_a_reconnect(tmp_path):
