@@ -1,8 +1,24 @@
 #include "znode/credential_changes.hpp"
 
+#include "znode/super_password.hpp"
+
 #include <algorithm>
 
 namespace zabd::znode {
+
+std::string NewCredentialNode::why_refused(SessionId session, Identities creator) const {
+    const bool is_top = path == kCredentialsPath;
+    if (acl != credentials_acl() || (!is_top && parent_acl != acl))
+        return "it and its parent need the ACL token:operator:cdrwa";
+    if (owner == static_cast<std::int64_t>(session) && path == end_mark_path(session)) return {};
+    if (owner != kPersistentOwner || (!is_top && parent_path(path) != kCredentialsPath))
+        return "a credential is a persistent child of " + std::string(kCredentialsPath);
+    const auto credential = parse_credential(base_name(path), data);
+    if (credential && credential->kind == Credential::Kind::kToken && credential->name == kSuperPasswordName &&
+        std::ranges::count(creator, "super", &wire::Id::scheme) == 0)
+        return "the name super is for the super user's password";
+    return {};
+}
 
 std::string CredentialChanges::check(std::string_view fingerprint, std::optional<std::string_view> data) {
     if (restricted_.contains(fingerprint)) return "a transaction changes a credential once";

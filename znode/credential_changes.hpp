@@ -9,14 +9,28 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "znode/acl_rules.hpp"
 #include "znode/credentials.hpp"
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 namespace zabd::znode {
+
+/// A node that is to be created at or below kCredentialsPath.
+struct NewCredentialNode {
+    std::string_view path;
+    std::string_view data;
+    std::int64_t owner = kPersistentOwner;
+    const wire::AclList& acl;
+    const wire::AclList& parent_acl;
+
+    /// Empty: it is the top, the session's own end mark, or a record, which CredentialChanges checks further.
+    [[nodiscard]] std::string why_refused(SessionId session, Identities creator) const;
+};
 
 class CredentialChanges {
 public:

@@ -14,7 +14,6 @@
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
-#include "znode/super_password.hpp"
 #include "znode/write_requests.hpp"
 
 #include <algorithm>
@@ -143,9 +142,6 @@ private:
     [[nodiscard, gnu::cold]] bool is_valid_record(std::string_view path, std::string_view data, bool persistent);
     /// `data`: nullopt for a deletion.
     [[nodiscard, gnu::cold]] bool is_valid_credential(std::string_view path, std::optional<std::string_view> data);
-    [[nodiscard, gnu::cold]] bool is_valid_new_credential(std::string_view path, const PendingNode& parent,
-                                                          std::int64_t owner, const AclList& acl,
-                                                          std::string_view data);
     [[gnu::cold]] bool refuse_record(std::string_view path, std::string why);
     [[nodiscard, gnu::cold]] bool opens_subtree(std::string_view path, const PendingNode& record);
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta) {
@@ -220,9 +216,13 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
         if (!admits(wire::kCreate, numbered)) return ErrorCode::kNoAuth;
     }
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
-    if (standing_.place == Standing::Place::kCredentials &&
-        !is_valid_new_credential(path.path, *parent, owner_of(op, creation), acl, request.data.value_or("")))
-        return ErrorCode::kBadArguments;
+    if (standing_.place == Standing::Place::kCredentials) [[unlikely]] {
+        const NewCredentialNode node{path.path, request.data.value_or(""), owner_of(op, creation), acl,
+                                     overlay_.acl_of(*parent)};
+        if (refuse_record(node.path, node.why_refused(context_.session, context_.identities)) ||
+            (node.owner == kPersistentOwner && !is_valid_credential(node.path, node.data)))
+            return ErrorCode::kBadArguments;
+    }
 
     const auto data_bytes = request.data.value_or("").size();
     const auto node_bytes = new_node_bytes(base_name(path.path).size(), data_bytes);
@@ -425,21 +425,6 @@ bool OperationPreparer::refuse_record(std::string_view path, std::string why) {
     prepared_.record_fault = std::move(why);
     prepared_.path = path;
     return true;
-}
-
-bool OperationPreparer::is_valid_new_credential(std::string_view path, const PendingNode& parent, std::int64_t owner,
-                                                const AclList& acl, std::string_view data) {
-    const bool is_top = path == kCredentialsPath;
-    if (acl != credentials_acl() || (!is_top && overlay_.acl_of(parent) != acl))
-        return !refuse_record(path, "it and its parent need the ACL token:operator:cdrwa");
-    if (owner == static_cast<std::int64_t>(context_.session) && path == end_mark_path(context_.session)) return true;
-    if (owner != kPersistentOwner || (!is_top && parent_path(path) != kCredentialsPath))
-        return !refuse_record(path, "a credential is a persistent child of " + std::string(kCredentialsPath));
-    const auto credential = parse_credential(base_name(path), data);
-    if (credential && credential->kind == Credential::Kind::kToken && credential->name == kSuperPasswordName &&
-        std::ranges::count(context_.identities, "super", &wire::Id::scheme) == 0)
-        return !refuse_record(path, "the name super is for the super user's password");
-    return is_valid_credential(path, data);
 }
 
 bool OperationPreparer::is_valid_credential(std::string_view path, std::optional<std::string_view> data) {

@@ -5,6 +5,7 @@
 #include "net/tls/identity.hpp"
 #include "net/tls/key_age.hpp"
 #include "net/tls/store_contents.hpp"
+#include "net/tls/stored_lists.hpp"
 #include "net/tls/stores.hpp"
 #include "net/tls/subject.hpp"
 
@@ -188,16 +189,10 @@ Result<std::string> revocation_lists_in(std::string_view bytes, std::string_view
         contents = ZABD_TRY(parse_store(bytes, {}));
     }
     const auto signers = ZABD_TRY(parse_store(authorities, {}));
+    if (StoredLists(contents.revocations, signers.trusted).unknown_issuer())
+        return failure(ErrorKind::kBadConfig, "has a CRL that none of the trusted CAs has signed");
     std::string text;
-    for (const auto& list : contents.revocations) {
-        const auto has_signed = [&](const Certificate& one) {
-            return ::X509_CRL_verify(list.get(), ::X509_get0_pubkey(one.get())) == 1;
-        };
-        const bool is_ours = std::ranges::any_of(signers.trusted, has_signed);
-        ::ERR_clear_error();
-        if (!is_ours) return failure(ErrorKind::kBadConfig, "has a CRL that none of the trusted CAs has signed");
-        text += pem_written_by(::PEM_write_bio_X509_CRL, list.get());
-    }
+    for (const auto& list : contents.revocations) text += pem_written_by(::PEM_write_bio_X509_CRL, list.get());
     return text;
 }
 
@@ -227,9 +222,8 @@ std::string refusal_of(std::string_view key_store, std::string_view trust_store,
 bool is_listed_in_crl(std::string_view key_store, std::string_view trust_store) {
     const auto identity = first_identity(key_store);
     const auto trusted = parse_store(trust_store, {});
-    return identity && trusted && std::ranges::any_of(trusted->revocations, [&](const RevocationList& list) {
-               return ::X509_CRL_get0_by_cert(list.get(), nullptr, identity->certificate.get()) == 1;
-           });
+    if (!identity || !trusted) return false;
+    return StoredLists(trusted->revocations, trusted->trusted).find_revoked({&identity->certificate, 1}) != nullptr;
 }
 
 }  // namespace zabd::tls
