@@ -386,7 +386,7 @@ std::variant<Caller, Refused> Access::password_holder(const http::Request& reque
         if (among((config_.*credentials).users, identity)) granted = role;
     std::string super_password;  // its fingerprint
     if (super_digest_.starts_with(login.substr(0, login.find(':')) + ':')) {
-        const auto fingerprint = znode::fingerprint_of(login);
+        const auto fingerprint = znode::fingerprint_of_login(login);
         const auto check = given.known.check_token(fingerprint);
         if (check.verdict > znode::TokenCheck::Verdict::kUnknown) return Refused{ending_of(check.verdict)->reply()};
         const bool is_configured = same_secret(super_digest_, znode::digest_identity(login, digest_algorithm_));

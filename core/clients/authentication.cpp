@@ -111,7 +111,7 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
                          znode::looks_issued(*token) && !core_.pipeline.standalone(), out);
     }
     if (packet->scheme == "digest" && packet->auth && options.authentication.digest_enabled) {
-        if (auto password = znode::fingerprint_of(*packet->auth);
+        if (auto password = znode::fingerprint_of_login(*packet->auth);
             credentials_.check_token(password).verdict > znode::TokenCheck::Verdict::kUnknown) {
             client.login_xid = request.header.xid;
             return add_token(client, std::move(password), false, out);  // refuses a former password of the super user
@@ -171,7 +171,7 @@ bool Authentication::add_digest(Client& client, std::string_view user_and_passwo
     auto id = znode::digest_identity(user_and_password, core_.options.authentication.digest_algorithm);
     if (super.starts_with(id.substr(0, id.find(':') + 1))) {
         if (!may_log_in(client)) return false;
-        const auto fingerprint = znode::fingerprint_of(user_and_password);
+        const auto fingerprint = znode::fingerprint_of_login(user_and_password);
         const auto check = credentials_.check_token(fingerprint);
         const bool is_configured = equal_secrets(id, super);
         if (znode::is_super_password(check, is_configured)) {

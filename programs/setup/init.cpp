@@ -7,7 +7,7 @@
 #include "programs/setup/derived_files.hpp"
 #include "programs/setup/secrets.hpp"
 #include "programs/setup/templates.hpp"
-#include "znode/credential.hpp"
+#include "znode/super_password.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -194,10 +194,10 @@ private:
             for (const auto& token : tokens_in(read_optional(place / kTokenFile).value_or("")))
                 roster_.retire(znode::fingerprint_of(token), kTokenFile);
             if (const auto login = super_login_in(read_optional(place / kZabctlFile).value_or("")); !login.empty())
-                roster_.retire(znode::fingerprint_of(login), kPasswordFile);
+                roster_.retire(znode::fingerprint_of_login(login), kPasswordFile);
         }
         for (const auto& token : tokens_in(next.token)) roster_.unretire(znode::fingerprint_of(token));
-        roster_.unretire(znode::fingerprint_of(super_login_in(next.zabctl)));
+        roster_.unretire(znode::fingerprint_of_login(super_login_in(next.zabctl)));
     }
 
     /// What all members' bundles have in common, except for the roster.

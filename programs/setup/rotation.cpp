@@ -95,7 +95,7 @@ Result<bool> refuses_token(ServerId id, const wire::EnsembleServer& server, cons
 }
 
 Result<void> record_super_password(const Bundle& bundle, const Records& records) {
-    const auto fingerprint = znode::fingerprint_of(super_login_in(bundle.zabctl));
+    const auto fingerprint = znode::fingerprint_of_login(super_login_in(bundle.zabctl));
     const auto found = ZABD_TRY(records.find(fingerprint));
     if (found && found->revoked)
         return failure(ErrorKind::kBadConfig, "the bundle's super-password has been revoked. Run zabd init --rotate");

@@ -63,6 +63,9 @@ def test_secrets_that_are_replaced_by_hand_are_in_force(member):
     assert "restart" not in member.type(JOIN) and member.type("cat /run/pid") == process
     assert all(Secrets(member).work_at(member)) and not any(former.work_at(member))
     eventually(lambda: "revoked" in member.type("cat watching"))
+    # A token could be guessed without a limit.
+    assert member.type(f"{STATUS} -H 'Authorization: Bearer super:mine' {SESSIONS}") == "401"
+    assert member.attempt(f"{as_client('shop')} --auth token:super:mine whoami").returncode != 0
     member.type("grep -q maxClientCnxns=99 /etc/zabd/zoo.cfg; systemctl stop zabd; zabd join")
     assert all(Secrets(member).work_at(member)) and not any(former.work_at(member))
     logs = member.type("cat /run/log /var/lib/zabd/audit.log")

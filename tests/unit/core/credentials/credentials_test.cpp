@@ -1,5 +1,6 @@
 // Tokens and certificates at the client port: who gets in, and what a revocation does to those who are in.
 #include "tests/unit/core/credentials/records.hpp"
+#include "znode/super_password.hpp"
 
 namespace zabd::core::test::tenants {
 namespace {
@@ -98,6 +99,16 @@ TEST_CASE("K-01: a holder that was away at the revocation cannot keep its lock b
     CHECK(keys.error(keys.server.reattach(leaked), token_login(token_of('1'))) == ErrorCode::kAuthFailed);
     keys.server.advance(Millis(1));
     CHECK(keys.server.reattach(leaked).id == SessionId::kNone);
+}
+
+TEST_CASE("a recorded password of the super user is no token", "[core][credentials]") {
+    Keys keys;
+    keys.must(
+        keys.super,
+        storing({.fingerprint = znode::fingerprint_of_login("super:next"), .name = "super", .role = Role::kOperator}));
+    keys.must(keys.anonymous, token_login("super:next", "digest"));
+    keys.must(keys.anonymous, reading(znode::kCredentialsPath));
+    for (const auto* token : {"super:next", "\nsuper:next"}) CHECK(keys.refusal_of(token) == "the token is unknown");
 }
 
 TEST_CASE("a token of a file passes the same check", "[core][credentials]") {
