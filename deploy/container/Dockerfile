@@ -6,6 +6,8 @@
 # This builds zabd too. To use packages that scripts/package has built, add --build-arg PACKAGES=build/packages.
 FROM debian:12 AS tree
 RUN apt-get update && apt-get install --yes --no-install-recommends mmdebstrap
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY --from=docker.io/mambaorg/micromamba:2 /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY . /zabd
 WORKDIR /zabd
 ARG PACKAGES=""

@@ -77,12 +77,13 @@ def get(url: str, token: str = "") -> str:
 
 def test_the_image_is_small(bundle: pathlib.Path) -> None:
     size = sum(path.lstat().st_size for path in (bundle / "rootfs").rglob("*") if not path.is_symlink())
-    assert size < 120 * MEGABYTE and size - (bundle / "rootfs/usr/bin/rclone").stat().st_size < 65 * MEGABYTE
+    assert size < 185 * MEGABYTE and size - (bundle / "rootfs/usr/bin/rclone").stat().st_size < 65 * MEGABYTE
 
 
 def test_the_image_has_what_a_bucket_needs(bundle: pathlib.Path) -> None:
     script = 'mount --bind /dev "$0/dev" && chroot "$0" rclone version --config ""'
-    assert b"rclone v" in subprocess.check_output(["unshare", "--mount", "sh", "-c", script, bundle / "rootfs"])
+    assert b"rclone v1.73." in subprocess.check_output(["unshare", "--mount", "sh", "-c", script, bundle / "rootfs"])
+    assert "Permission is hereby granted" in (bundle / "rootfs/usr/share/doc/rclone/copyright").read_text()
     assert (bundle / "rootfs/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
 
 

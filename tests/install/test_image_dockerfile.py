@@ -27,7 +27,8 @@ def folder() -> Iterator[pathlib.Path]:
 
 @pytest.fixture
 def buildah(folder: pathlib.Path) -> Buildah:
-    """Runs a command of buildah's with a storage of its own, in which debian:12 is a fresh Debian 12."""
+    """Runs a command of buildah's with a storage of its own, in which debian:12 is a fresh Debian 12, and
+    micromamba's image has this machine's program and CAs."""
     def run(*words: str | os.PathLike[str]) -> str:
         storage = ["--storage-driver=vfs", f"--root={folder}/storage", f"--runroot={folder}/run"]
         done = subprocess.run(["buildah", *storage, *words], stdout=subprocess.PIPE, text=True, check=True)
@@ -37,6 +38,10 @@ def buildah(folder: pathlib.Path) -> Buildah:
     base = run("from", "scratch")
     run("add", "--quiet", base, folder / "debian.tar", "/")
     run("commit", "--quiet", "--rm", base, "docker.io/library/debian:12")
+    base = run("from", "scratch")
+    run("copy", "--quiet", base, os.path.realpath(shutil.which("micromamba") or "micromamba"), "/bin/micromamba")
+    run("copy", "--quiet", base, "/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/certs/")
+    run("commit", "--quiet", "--rm", base, "docker.io/mambaorg/micromamba:2")
     return run
 
 

@@ -71,6 +71,7 @@ archive:
   # A shell command for each finished file, %p.
   command: ""
   # A secret whose keys become environment variables for the bucket and the command, such as AWS_ACCESS_KEY_ID.
+  # A cloud identity needs no keys: name its service account in pod.serviceAccountName.
   secretName: ""
 
 # Fills the empty volumes of a new installation from an archive or a backup.
