@@ -10,13 +10,12 @@
 
 namespace zabd::server {
 
-/// zabd.archive.store, for a running server. Its root file system may be read-only, so TMPDIR is not used.
+/// zabd.archive.store, for a running server.
 [[nodiscard]] inline std::unique_ptr<backup::Store> open_bucket(const config::Config& config,
                                                                 const std::atomic<bool>& stopping) {
     const auto layout = config.layout();
     return backup::open_rclone_store(config.backup.archive_store,
                                      {.staging = layout.file(storage::SideFile::kStoreOutbox),
-                                      .temporary = layout.file(storage::SideFile::kStoreDownloads),
                                       .environment_file = config.backup.archive_environment_file,
                                       .stopping = &stopping});
 }

@@ -5,6 +5,7 @@
 #include "programs/zabctl/context.hpp"
 #include "programs/zabctl/http_client.hpp"
 #include "programs/zabctl/output.hpp"
+#include "programs/zabctl/stop_flag.hpp"
 #include "storage/backup/new_file.hpp"
 #include "storage/backup/store/open.hpp"
 #include "storage/backup/store/temporary_directory.hpp"
@@ -47,7 +48,8 @@ class Backup : public Command {
         } else {
             staging = saved_or_fail(backup::TemporaryDirectory::create());
         }
-        const auto store = backup::open_store(place_, {.staging = staging ? staging->path() : ""});
+        const auto store = backup::open_store(
+            place_, {.staging = staging ? staging->path() : "", .stopping = &StopFlag::flag, .has_new_names = true});
         saved_or_fail(store->check());
         if (place_ != "-" && !store->traits().only.empty())
             throw Failure(kUsage, "give a prefix, and no file name: a backup is named after its time and zxid");
@@ -67,7 +69,10 @@ class Backup : public Command {
         if (!header)
             throw Failure(kFailed, "no backup was saved; the server's log may say why: " + header.error().where);
         const auto name = backup::stored_name(backup::Name::of(*header), store->traits());
-        saved_or_fail(store->put(name));
+        const StopFlag stop;
+        auto stored = store->put(name);
+        stop.throw_if_set();
+        saved_or_fail(std::move(stored));
         show(*header, store->address_of(name), file.size(), context.output);
     }
 

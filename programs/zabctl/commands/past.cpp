@@ -9,6 +9,7 @@
 #include "programs/zabctl/http_client.hpp"
 #include "programs/zabctl/input.hpp"
 #include "programs/zabctl/shell/shell.hpp"
+#include "programs/zabctl/stop_flag.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/store/open.hpp"
 #include "wire/jute.hpp"
@@ -103,7 +104,8 @@ struct PastArguments {
     template <class T>
     [[nodiscard]] T read_archive(const Context& context, const backup::RecoveryTarget& target,
                                  const std::function<Result<T>(const backup::HistoryChain&)>& work) const {
-        const auto store = backup::open_store(archive);
+        const StopFlag stop;
+        const auto store = backup::open_store(archive, {.stopping = &StopFlag::flag});
         const backup::LiveArchive live{*store, {.awaits_copies = true}, parse_history(history)};
         std::vector<std::string> notes;
         std::int64_t end_ms = INT64_MAX;
@@ -113,6 +115,7 @@ struct PastArguments {
             end_ms = line.names().back().time_ms;
             return work(line);
         });
+        stop.throw_if_set();
         for (const auto& note : notes) context.output.message("zabctl: " + note);
         if (target.time_ms > end_ms) context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
         return or_throw(std::move(past));

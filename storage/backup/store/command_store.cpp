@@ -38,10 +38,19 @@ public:
         std::vector<std::string> arguments{"/bin/sh", "-c"};
         if (command_.contains('|')) arguments.emplace_back(kWithPipefail);
         arguments.push_back(with_file_name(command_, name));
+        // A command may hand the file to a daemon, whose progress we cannot see. One that polls always seems to progress.
+        constexpr std::int64_t kUnseenBytesPerSecond = 1 << 20, kSlowestBytesPerSecond = 10 << 10;
+        std::error_code error;
+        const auto size = std::filesystem::file_size(options_.staging / name, error);
+        const auto bytes = error ? 0 : static_cast<std::int64_t>(size);
+        const auto quiet_max = std::chrono::minutes(2) + std::chrono::seconds(bytes / kUnseenBytesPerSecond);
+        const auto total_max = std::chrono::hours(1) + std::chrono::seconds(bytes / kSlowestBytesPerSecond);
         const auto shell = ChildProgram::start({.arguments = std::move(arguments),
                                                 .variables = std::move(variables),
                                                 .directory = options_.staging,
-                                                .stopping = options_.stopping});
+                                                .stopping = options_.stopping,
+                                                .quiet_max = quiet_max,
+                                                .total_max = total_max});
         if (!shell) return failure(ErrorKind::kIo, traits().place + " " + shell.error().where);
         const auto code = (*shell)->wait();
         if (code == 0) return {};

@@ -16,9 +16,11 @@ namespace zabd::backup {
 /// For all kinds but a directory.
 struct StoreOptions {
     std::filesystem::path staging{};
-    std::filesystem::path temporary{};         // for downloads; empty: TMPDIR
     std::filesystem::path environment_file{};  // see environment_with()
     const std::atomic<bool>* stopping = nullptr;
+    /// No earlier put() can have used the names. So it need not know that they are free, which S3 tells only those who
+    /// may list.
+    bool has_new_names = false;
 };
 
 /// Whether open_store() takes `place` as a path.
@@ -28,7 +30,7 @@ struct StoreOptions {
 /// A shell runs `command` for each file, in `options.staging`. %p and %f become the file's name, which must need no
 /// quotes, and %% becomes %. A pipeline fails if any of its programs does. Errors do not show the command.
 [[nodiscard]] std::unique_ptr<Store> open_command_store(std::string command, StoreOptions options);
-[[nodiscard]] std::unique_ptr<Store> open_rclone_store(const std::string& address, StoreOptions options);
+[[nodiscard]] std::unique_ptr<Store> open_rclone_store(const std::string& address, const StoreOptions& options);
 
 /// Whether rclone is installed, and can do what the address and the variables ask for. It sends no request. The error
 /// names the version that can.

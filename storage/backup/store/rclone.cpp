@@ -1,127 +1,155 @@
 #include "storage/backup/store/rclone.hpp"
 
 #include "base/text.hpp"
-#include "storage/backup/store/remote_address.hpp"
 
 #include <re2/re2.h>
 
+#include <algorithm>
+#include <array>
+#include <climits>
+#include <thread>
 #include <utility>
 
 namespace zabd::backup {
 namespace {
 
-/// rclone repeats an error for each level that it passes. The last entry has it all.
-std::string last_entry(std::string log) {
-    constexpr std::size_t kHalfBytes = 200;  // what printable() shows
-    RE2::Replace(&log, R"((?s)^.*\d{4}/\d\d/\d\d \d\d:\d\d:\d\d (?:[A-Z]+ ?: )?)", "");
-    RE2::GlobalReplace(&log, R"((?i), (?:request|host) ?id: [^\s,]*)", "");
-    RE2::GlobalReplace(&log, R"(\s+)", " ");
-    if (log.size() <= kHalfBytes) return printable(log);
-    return printable(log.substr(0, log.size() - kHalfBytes)) + printable(log.substr(log.size() - kHalfBytes));
+/// rclone's timeout ends one request, but not a deadlock, such as that of 1.60 after errors with --files-from.
+std::chrono::seconds quiet_max_for(const std::string& timeout) {
+    constexpr std::chrono::seconds kGrace{10};
+    int count = 0;
+    std::string unit;
+    if (!RE2::FullMatch(timeout, R"(([1-9]\d{0,5})(ms|s|m))", &count, &unit)) return std::chrono::hours(1);
+    return kGrace + std::chrono::seconds(unit == "ms" ? count / 1000 : unit == "m" ? count * 60 : count);
+}
+
+/// `rclone cat` goes on with the next file after each error, which would take hours in a store that is down.
+std::function<bool(std::string_view)> after_many_errors(bool encrypted) {
+    constexpr int kErrorsMax = 4;
+    return [encrypted, errors = 0](std::string_view log) mutable {
+        for (const auto& [name, error] : diagnose_files(log, encrypted))
+            if (error.cause >= Cause::kUnknown) ++errors;
+        return errors >= kErrorsMax;
+    };
 }
 
 }  // namespace
 
-class Rclone::Output final : public storage::Input {
-public:
-    Output(Rclone& rclone, std::string subject, std::unique_ptr<ChildProgram> program)
-        : rclone_(rclone), subject_(std::move(subject)), program_(std::move(program)) {}
-
-    Result<std::size_t> read(std::span<char> into) override {
-        constexpr int kNoDirectory = 3, kNoFile = 4;
-        auto count = program_->read(into);
-        if (count == into.size()) return count;
-        const auto code = count ? program_->wait() : std::unexpected(count.error());
-        if (code == 0) return count;
-        if (!code) return rclone_.fail({ErrorKind::kIo, subject_ + ": rclone " + code.error().where});
-
-        const auto said = last_entry(program_->messages());
-        auto text = subject_ + ": rclone ended with code " + std::to_string(*code) + ": " + said;
-        if (said.contains("NoCredentialProviders")) text += ". Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
-        if (code == kNoDirectory && said.contains("ListJSON")) text += ". Check the name of the bucket, or create it";
-        if (code == kNoDirectory || code == kNoFile) return failure(ErrorKind::kIo, text);
-        // That is how rclone 1.60 reports a last block that it cannot decrypt, and also a download that was cut.
-        const bool short_block = rclone_.remote_ == RemoteAddress::kEncrypted && said.ends_with("cat: unexpected EOF");
-        if (short_block ||
-            RE2::PartialMatch(said, "decrypted block|to be encrypted|not an encrypted file|truncated block header"))
-            return failure(ErrorKind::kCorrupt,
-                           subject_ + ": cannot be decrypted: it is corrupt, or has another password");
-        return rclone_.fail({ErrorKind::kIo, std::move(text)});
+Diagnosed<void> Rclone::Run::read(std::size_t count, std::string& into) {
+    constexpr std::size_t kPieceBytes = 64 << 10;
+    Result<std::size_t> got = 1;
+    while (count > 0 && got.value_or(0) > 0) {
+        const auto had = into.size();
+        into.resize(had + std::min(count, kPieceBytes));
+        got = program_->read_some(std::span(into).subspan(had));
+        into.resize(had + got.value_or(0));
+        count -= got.value_or(0);
     }
+    if (count == 0) return {};
+    const auto code = got ? program_->wait() : std::unexpected(got.error());
+    if (code == 0) return {};
+    if (rclone_.is_stopping()) return std::unexpected(Diagnosis{Cause::kStopped, "rclone was stopped"});
 
-private:
-    Rclone& rclone_;
-    std::string subject_;
-    std::unique_ptr<ChildProgram> program_;
-};
+    auto found = diagnose(log(), rclone_.encrypted());
+    if (code && found.cause != Cause::kUnknown) return std::unexpected(std::move(found));
+    const auto how = code ? "ended with code " + std::to_string(*code) : code.error().where;
+    const auto said = found.text.empty() ? ". Check the network, and the store's state" : ": " + found.text;
+    return std::unexpected(Diagnosis{Cause::kUnknown, "rclone " + how + said});
+}
 
-Rclone::Rclone(const std::string& address, const StoreOptions& options)
-    : stopping_(options.stopping), state_(prepare(address, options)) {}
-
-Result<void> Rclone::prepare(const std::string& address, const StoreOptions& options) {
+Result<Rclone> Rclone::open(const std::string& address, const StoreOptions& options) {
     const auto parsed = RemoteAddress::parse(address);
     if (!parsed) return failure(ErrorKind::kBadConfig, "the address of a store " + parsed.error().where);
-    variables_ = ZABD_TRY(environment_with(options.environment_file));
-    const auto remote = parsed->prepare(variables_);
-    if (!remote) return failure(ErrorKind::kBadConfig, address + ": " + remote.error().where);
-    remote_ = *remote;
+    Rclone rclone;
+    rclone.address_ = *parsed;
+    rclone.stopping_ = options.stopping;
+    rclone.needs_obscuring_ = parsed->encrypted();
+    auto& variables = rclone.variables_;
+    variables = ZABD_TRY(environment_with(options.environment_file));
+    if (const auto prepared = parsed->prepare(variables); !prepared)
+        return failure(ErrorKind::kBadConfig, address + ": " + prepared.error().where);
     // With its defaults, rclone would take hours to report a store that hangs.
-    variables_.insert({{"RCLONE_CONTIMEOUT", "10s"},
-                       {"RCLONE_TIMEOUT", "30s"},
-                       {"RCLONE_RETRIES", "1"},
-                       {"RCLONE_LOW_LEVEL_RETRIES", "3"},
-                       {"RCLONE_TRANSFERS", "16"},
-                       {"RCLONE_CHECKERS", "16"},
-                       {"RCLONE_BUFFER_SIZE", "0"}});
-    for (const auto* name :
-         {"RCLONE_PROGRESS", "RCLONE_QUIET", "RCLONE_VERBOSE", "RCLONE_LOG_LEVEL", "RCLONE_LOG_FILE", "RCLONE_DUMP"})
-        variables_.erase(name);
-    return {};
+    variables.insert({{"RCLONE_CONTIMEOUT", "10s"},
+                      {"RCLONE_TIMEOUT", "30s"},
+                      {"RCLONE_RETRIES", "1"},
+                      {"RCLONE_LOW_LEVEL_RETRIES", "3"},
+                      {"RCLONE_CHECKERS", "16"},
+                      {"RCLONE_BUFFER_SIZE", "0"}});
+    // These would change what we parse.
+    for (const std::string name : {"PROGRESS", "QUIET", "VERBOSE", "LOG_LEVEL", "LOG_FILE", "LOG_FORMAT",
+                                   "USE_JSON_LOG", "SYSLOG", "DUMP", "SEPARATOR"})
+        variables.erase("RCLONE_" + name);
+    variables.erase("JOURNAL_STREAM");
+    variables["TZ"] = "UTC";
+    return rclone;
 }
 
-Result<std::unique_ptr<storage::Input>> Rclone::start(std::string subject, std::vector<std::string> arguments,
-                                                      std::span<const std::string> names) {
-    ZABD_TRY(check());
-    if (remote_ == RemoteAddress::kEncrypted) ZABD_TRY(obscure_password(subject));
-    if (!names.empty()) arguments.insert(arguments.end(), {"--no-traverse", "--files-from-raw=-"});
-    std::string lines;
-    for (const auto& name : names) lines += name + "\n";
-    return spawn(std::move(subject), std::move(arguments), std::move(lines));
+bool Rclone::has(const std::string& variable) const {
+    const auto found = variables_.find(variable);
+    return found != variables_.end() && !found->second.empty();
 }
 
-Result<void> Rclone::obscure_password(const std::string& subject) {
+Diagnosed<std::unique_ptr<Rclone::Run>> Rclone::start(RcloneCall call) {
+    if (needs_obscuring_) ZABD_TRY(obscure_password());
+    if (!call.names.empty()) call.arguments.insert(call.arguments.end(), {"--no-traverse", "--files-from-raw=-"});
+    for (const auto& name : call.names) call.input.append(name).append("\n");
+    return spawn(std::move(call));
+}
+
+Diagnosed<std::string> Rclone::run(RcloneCall call) {
+    const auto running = ZABD_TRY(start(std::move(call)));
+    std::string output;
+    ZABD_TRY(running->read(SIZE_MAX, output));
+    return output;
+}
+
+Diagnosed<int> Rclone::minor_version() {
+    const auto running = ZABD_TRY(spawn({{"version"}}));
+    std::string output;
+    ZABD_TRY(running->read(SIZE_MAX, output));
+    int minor = 0;
+    return RE2::PartialMatch(output, R"(^rclone v1\.(\d+))", &minor) ? minor : INT_MAX;
+}
+
+Diagnosed<void> Rclone::obscure_password() {
     thread_local std::string plain, obscured;  // an archiver opens its store for each file
     if (const auto& password = variables_[RemoteAddress::kPassword]; plain != password) {
         plain.clear();
-        const auto output = ZABD_TRY(spawn(subject, {"obscure", "-"}, password + "\n"));
-        ZABD_TRY(output->read_up_to(SIZE_MAX, obscured));
+        obscured.clear();
+        const auto running = ZABD_TRY(spawn({.arguments = {"obscure", "-"}, .input = password + "\n"}));
+        ZABD_TRY(running->read(SIZE_MAX, obscured));
         plain = password;
     }
     variables_["RCLONE_CRYPT_PASSWORD"] = trimmed(obscured, "\n");
+    needs_obscuring_ = false;
     return {};
 }
 
-Result<std::unique_ptr<storage::Input>> Rclone::spawn(std::string subject, std::vector<std::string> arguments,
-                                                      std::string input) {
-    arguments.insert(arguments.begin(), {"rclone", "--ask-password=false"});
-    auto program = ChildProgram::start({std::move(arguments), variables_, {}, std::move(input), true, stopping_});
-    if (program) return std::make_unique<Output>(*this, std::move(subject), std::move(*program));
-    const auto& [code, why] = program.error();
-    return fail({code, subject + ": rclone " +
-                           (code == ErrorKind::kBadConfig ? "is not in PATH. Install it: apt install rclone" : why)});
+Diagnosed<std::unique_ptr<Rclone::Run>> Rclone::spawn(RcloneCall call) {
+    call.arguments.insert(call.arguments.begin(), {"rclone", "--ask-password=false"});
+    call.variables.insert(variables_.begin(), variables_.end());
+    auto program = ChildProgram::start({.arguments = std::move(call.arguments),
+                                        .variables = std::move(call.variables),
+                                        .input = std::move(call.input),
+                                        .has_output = true,
+                                        .stopping = stopping_,
+                                        .quiet_max = quiet_max_for(variables_["RCLONE_TIMEOUT"]),
+                                        .is_hopeless = after_many_errors(encrypted())});
+    if (program) return std::make_unique<Run>(*this, std::move(*program));
+    if (program.error().code == ErrorKind::kBadConfig)
+        return std::unexpected(Diagnosis{Cause::kSetup, "rclone is not in PATH. Install it: apt install rclone"});
+    return std::unexpected(Diagnosis{Cause::kStore, "rclone " + program.error().where});
 }
 
-Result<std::string> Rclone::run(std::string subject, std::vector<std::string> arguments,
-                                std::span<const std::string> names) {
-    const auto output = ZABD_TRY(start(std::move(subject), std::move(arguments), names));
-    std::string text;
-    ZABD_TRY(output->read_up_to(SIZE_MAX, text));
-    return text;
-}
-
-std::unexpected<Error> Rclone::fail(Error error) {
-    state_ = std::unexpected(error);
-    return std::unexpected(std::move(error));
+bool Patience::outwaits(const Diagnosis& failure, const Rclone& rclone) {
+    using namespace std::chrono_literals;
+    constexpr std::array kPauses{250ms, 750ms, 2000ms};
+    const auto now = std::chrono::steady_clock::now();
+    const bool has_hung = now - attempt_began_ > 10s;
+    if (!failure.may_pass() || retries_ == kPauses.size() || (has_hung && retries_ > 0)) return false;
+    attempt_began_ = now + kPauses[retries_++];
+    while (std::chrono::steady_clock::now() < attempt_began_ && !rclone.is_stopping())
+        std::this_thread::sleep_for(25ms);
+    return true;  // also when stopping, so that the next attempt reports that
 }
 
 }  // namespace zabd::backup

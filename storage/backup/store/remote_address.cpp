@@ -52,17 +52,17 @@ Result<RemoteAddress> RemoteAddress::parse(std::string_view text) {
     return address;
 }
 
-Result<std::string> RemoteAddress::prepare(Variables& variables) const {
+Result<void> RemoteAddress::prepare(Variables& variables) const {
     if (is_s3_) translate_aws_variables(variables);
     variables.erase("AWS_CA_BUNDLE");                            // with it, rclone 1.60 cannot use S3 at all
     variables.try_emplace("RCLONE_S3_NO_CHECK_BUCKET", "true");  // else a typo would create a bucket
-    if (!encrypted_) return remote_;
+    if (!encrypted_) return {};
     if (variables[kPassword].size() < 12 || variables[kPassword].contains('\n'))
         return failure(ErrorKind::kBadConfig,
                        std::string("needs ") + kPassword + ": one line of at least 12 characters");
     variables["RCLONE_CRYPT_REMOTE"] = remote_;
     variables["RCLONE_CRYPT_FILENAME_ENCRYPTION"] = "off";  // rclone would hide files under another password
-    return kEncrypted;
+    return {};
 }
 
 }  // namespace zabd::backup

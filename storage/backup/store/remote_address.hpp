@@ -16,7 +16,7 @@ namespace zabd::backup {
 
 class RemoteAddress {
 public:
-    static constexpr const char* kEncrypted = ":crypt:";  // what prepare() returns with crypt+
+    static constexpr const char* kEncrypted = ":crypt:";  // rclone's argument with crypt+
     /// In plain text. rclone's own variable must be obscured, and turns most plain passwords into very weak ones.
     static constexpr const char* kPassword = "ZABD_CRYPT_PASSWORD";
 
@@ -24,8 +24,13 @@ public:
     [[nodiscard]] static bool is_meant(const std::string& text);
     static Result<RemoteAddress> parse(std::string_view text);
 
-    /// Adds what rclone needs to its environment. Returns rclone's argument, to which a file's name can be appended.
-    Result<std::string> prepare(Variables& variables) const;
+    /// Adds what rclone needs to its environment.
+    Result<void> prepare(Variables& variables) const;
+
+    /// rclone's argument for what lies below any encryption. A file's name can be appended.
+    [[nodiscard]] const std::string& remote() const { return remote_; }
+    [[nodiscard]] bool is_s3() const { return is_s3_; }
+    [[nodiscard]] bool encrypted() const { return encrypted_; }
 
 private:
     std::string remote_;

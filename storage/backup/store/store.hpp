@@ -27,9 +27,8 @@ struct StoreTraits {
     std::filesystem::path staging{};  // a local directory
     bool in_place = false;            // `staging` is the store itself, so a file stays there after put()
     bool compressed = false;          // new files are gzip, and their names say so
-    /// Nothing can be read or removed. Unlike with other stores, two objects must not put at the same time.
-    bool write_only = false;
-    std::string only{};  // if set, the user has named this one file, and `place` is its address
+    bool write_only = false;          // nothing can be read or removed
+    std::string only{};               // if set, the user has named this one file, and `place` is its address
 };
 
 struct ObjectInfo {
@@ -39,6 +38,10 @@ struct ObjectInfo {
 
 /// Why one object cannot be read from a store that works. Only kMissing says that its content is gone.
 enum class Obstacle : std::uint8_t { kUnknown, kMissing, kCold, kForbidden, kUndecryptable };
+/// The object may well be intact, but a retry will not bring it.
+[[nodiscard]] constexpr bool withholds(Obstacle obstacle) {
+    return obstacle == Obstacle::kCold || obstacle == Obstacle::kForbidden;
+}
 
 class Store {
 public:
