@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "programs/zabd/command_line.hpp"
 #include "programs/zabd/configured_archive.hpp"
+#include "programs/zabd/progress_line.hpp"
 #include "programs/zabd/recovery_candidates.hpp"
 #include "programs/zabd/serving.hpp"
 #include "programs/zabd/subcommand.hpp"
@@ -52,9 +53,17 @@ void add_scripts_flag(CLI::App& app, config::Scripts& scripts) {
         "Let bash run the scripts beside zoo.cfg even if another user can change them");
 }
 
+/// The line is gone before the result is printed.
+auto with_progress(auto& options, const auto& work) {
+    ProgressLine line;
+    options.progress = line.progress();
+    return work();
+}
+
 struct VerifyCommand {
     backup::VerifyOptions options;
     std::string place, config_file;
+    bool reads_all = false;
     config::Scripts scripts = config::Scripts::kIfTrusted;
 
     void declare(CLI::App& app) {
@@ -65,9 +74,11 @@ struct VerifyCommand {
                            "Read only this history and those that it was restored from");
         const auto set_age = [this](const std::string& text) { options.fresher_than = backup::parse_age(text); };
         app.add_option_function<std::string>("--fresher-than", set_age,
-                                             "Fail if the newest file is older than this, such as 5m")
+                                             "The regular check: fail if the newest file is older than this, such "
+                                             "as 5m, and read only new files")
             ->type_name("AGE")
             ->check([](const std::string& text) { return backup::parse_age(text) ? "" : "write 90s, 5m, 2h or 1d"; });
+        app.add_flag("--all", reads_all, "Read every file, and rebuild the states. The default without --fresher-than");
     }
 
     [[nodiscard]] int run() {
@@ -84,7 +95,8 @@ struct VerifyCommand {
 
     [[nodiscard]] int verify(backup::Store& store) {
         options.now = backup::wall_clock();
-        const auto report = backup::verify(store, options);
+        if (options.fresher_than && !reads_all) options.regular = record_place(store, config_file);
+        const auto report = with_progress(options, [&] { return backup::verify(store, options); });
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << backup::text_of(*report);
         return report->problems.empty() ? kExitNormal : kExitNoData;
@@ -154,7 +166,7 @@ struct RestoreCommand {
         const auto store = ZABD_TRY(furthest_of(std::move(stores)));
         const auto configured = from.empty() ? Stores() : stores_of(config.backup, "").value_or(Stores());
         for (const auto& archive : configured) options.archives.push_back(archive.get());
-        return backup::restore(*store, options);
+        return with_progress(options, [&] { return backup::restore(*store, options); });
     }
 
     /// A restored state has no stored members yet, so nothing else keeps two lists of voters from electing two leaders.

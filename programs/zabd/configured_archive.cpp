@@ -7,6 +7,10 @@
 #include "storage/data_dir.hpp"
 #include "zab/ensemble_id.hpp"
 
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <optional>
 #include <utility>
@@ -41,6 +45,24 @@ Result<std::unique_ptr<backup::Store>> furthest_of(Stores stores) {
     }
     std::cerr << "using " << (*best)->traits().place << "; --from chooses another\n";
     return std::move(*best);
+}
+
+backup::RecordPlace record_place(const backup::Store& store, const std::string& config_file) {
+    const auto variable = [](const char* name) {
+        const char* value = std::getenv(name);
+        return std::string(value == nullptr ? "" : value);
+    };
+    const auto real = [](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::canonical(path, ignored).string();
+    };
+    // The same address means another bucket at another endpoint, which either the environment or zoo.cfg leads to.
+    const auto& address = store.traits().place;
+    backup::RecordPlace place{.archive = fmt::format("{}\n{}\n{}\n{}\n{}", address, real(address), real(config_file),
+                                                     variable("AWS_ENDPOINT_URL"), variable("RCLONE_CONFIG"))};
+    if (const auto home = variable("HOME"); !home.empty()) place.directory = home + "/.cache/zabd/verify";
+    if (const auto cache = variable("XDG_CACHE_HOME"); !cache.empty()) place.directory = cache + "/zabd/verify";
+    return place;
 }
 
 Result<backup::ReplacedData> data_to_replace(const storage::Layout& layout) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/config.hpp"
+#include "storage/backup/reading_plan.hpp"
 #include "storage/backup/restore.hpp"
 
 #include <memory>
@@ -17,6 +18,9 @@ Result<Stores> stores_of(const config::BackupConfig& config, const std::string& 
 /// The one that has the highest zxid. Prints what each has, if there is a choice. A bucket that fails is an error,
 /// because it may have more.
 Result<std::unique_ptr<backup::Store>> furthest_of(Stores stores);
+
+/// Where the regular check of this archive keeps its record: in the user's cache directory.
+[[nodiscard]] backup::RecordPlace record_place(const backup::Store& store, const std::string& config_file);
 
 /// ErrorKind::kInUse if the server runs.
 Result<backup::ReplacedData> data_to_replace(const storage::Layout& layout);

@@ -74,8 +74,15 @@ struct ArchiveLookout::Reader {
             const auto file = ZABD_TRY(backup::FileReader::open(std::move(input), store->address_of(files.at(name))));
             return file.header();
         };
-        auto read = backup::read_ends(names, read_header, server);
+        std::string withheld;
+        auto read = backup::read_ends(names, read_header, server, [&](const backup::Name& name) {
+            if (!backup::withholds(store->obstacle_of(files.at(name)))) return false;
+            withheld = store->address_of(files.at(name));
+            return true;
+        });
         ZABD_TRY(store->check());
+        if (read && !withheld.empty())
+            log_warning("{}: is cold or forbidden, so only its name was compared with this server's data", withheld);
         return read;
     }
 

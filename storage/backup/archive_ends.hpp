@@ -3,7 +3,9 @@
 //
 // Rules     It reads the highest file that does not go beyond the server's data. Of the files that do, it reads the last
 //           of each member in each epoch, for the few most recently written ones.
-// Errors    those of `read_header`. A corrupt file is skipped.
+//           If that file is unreadable, one of the files before it stands in, but the zxid still counts.
+// Errors    those of `read_header`. Corrupt files are skipped. So are cold or forbidden ones, unless they go beyond the
+//           server's data and are not older than the rest: these may show that its data are not current.
 #pragma once
 
 #include "base/result.hpp"
@@ -25,9 +27,10 @@ struct StartingServer {
     [[nodiscard]] std::vector<Branch> ends_with(FileTimelines files) const;
 };
 
-/// `names` are in ascending order.
+/// `names` are in ascending order. `is_withheld`: whether a file that has failed is cold or forbidden.
 Result<zab::ArchiveRead> read_ends(std::span<const Name> names,
                                    const std::function<Result<Header>(const Name&)>& read_header,
-                                   const StartingServer& server);
+                                   const StartingServer& server,
+                                   const std::function<bool(const Name&)>& is_withheld = {});
 
 }  // namespace zabd::backup

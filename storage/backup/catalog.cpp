@@ -1,7 +1,10 @@
 #include "storage/backup/catalog.hpp"
 
 #include "base/text.hpp"
+#include "storage/backup/new_file.hpp"
 #include "storage/backup/recovery_target.hpp"
+#include "storage/backup/time_crossings.hpp"
+#include "storage/backup/vouching.hpp"
 #include "zab/branches.hpp"
 
 #include <fmt/format.h>
@@ -23,6 +26,27 @@ HistoryId id_or_synthetic(const Lineage& lineage, Zxid zxid) {
 }
 
 bool is_synthetic(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_MAX; }
+
+/// Only the clock relates files of different epochs. False if `later` seems to be of another history.
+bool may_follow_file(const Name& earlier, const Name& later) {
+    return earlier.zxid.epoch() == later.zxid.epoch() ||
+           earlier.time_ms <= later.time_ms + TimeCrossings::kWrongClockMs;
+}
+
+class CountedInput final : public storage::Input {
+public:
+    CountedInput(std::unique_ptr<Input> input, Progress& progress) : input_(std::move(input)), progress_(progress) {}
+
+    Result<std::size_t> read(std::span<char> into) override {
+        auto count = input_->read(into);
+        progress_.bytes += count.value_or(0);
+        return count;
+    }
+
+private:
+    std::unique_ptr<Input> input_;
+    Progress& progress_;
+};
 
 Result<FileReader> open_in(Store& store, const std::string& name, Store::Part part) {
     auto input = ZABD_TRY(store.get(name, part));
@@ -64,6 +88,7 @@ HistoryId HistoryFiles::real_id() const { return is_synthetic(lineage.id) ? Hist
 std::string HistoryFiles::text() const {
     auto text = "history=" + history_text(id());
     if (forked()) text += " (a branch of history=" + history_text(lineage.id) + ")";
+    if (is_unreadable) return text + " (its files cannot be read)";
     if (is_synthetic(lineage.id)) text += " (its files have no id)";
     if (!lineage.restored()) return text;
     const auto parent = lineage.parent == HistoryId::kNone ? "" : " from history=" + history_text(lineage.parent);
@@ -76,14 +101,14 @@ public:
     explicit Classifier(Catalog& catalog) : catalog_(catalog) {}
 
     void run() {
-        std::map<std::pair<std::int32_t, Epoch>, std::vector<Name>> groups;
-        for (const auto& name : catalog_.files() | std::views::keys)
-            groups[{name.server, name.zxid.epoch()}].push_back(name);
-        std::vector<Name> ends;
-        for (const auto& names : groups | std::views::values) ends.insert(ends.end(), {names.front(), names.back()});
-        catalog_.expect(ends);
-        for (const auto& name : ends) read_id(name);
-        for (const auto& names : groups | std::views::values) sort_group(names);
+        if (catalog_.options_.headers != Headers::kAll) sort_vouched();
+        sort_groups();
+        // Histories that no restore has begun may have the same zxids, so their bases vouch for each other's files.
+        if (std::ranges::count(lineages_ | std::views::values, false, &Lineage::restored) > 1) {
+            ids_.clear();
+            catalog_.vouched_.clear();
+            sort_groups();
+        }
         sort_unreadable();
         for (const auto& [log, before] : continuations_) join(log, before);
         join_upgrades();
@@ -92,38 +117,90 @@ public:
     }
 
 private:
-    /// None: the header is corrupt.
-    HistoryId read_id(const Name& name) {
-        if (const auto known = ids_.find(name); known != ids_.end()) return known->second;
-        const auto read = catalog_.header(name);
-        if (!read) return HistoryId::kNone;
-        const auto& header = *read;
+    HistoryId add_header(const Header& header) {
+        const auto name = Name::of(header);
         const auto id = id_or_synthetic(header.lineage, name.zxid);
         if (auto& lineage = lineages_[id]; !lineage.restored()) lineage = header.lineage;
         if (name.kind == Kind::kLog) continuations_.emplace_back(name, header.from);
-        return ids_[name] = id;
+        return ids_read_[name] = id;
     }
 
-    /// A history's files begin with a base, so none can hide between two logs of another.
+    /// None: the header is unreadable.
+    HistoryId read_id(const Name& name) {
+        if (const auto known = ids_read_.find(name); known != ids_read_.end()) return known->second;
+        if (catalog_.unreadable().contains(name)) return HistoryId::kNone;
+        const auto header = catalog_.header(name);
+        return header ? add_header(*header) : HistoryId::kNone;
+    }
+
+    void sort_vouched() {
+        std::set<HistoryId> asked;
+        for (const auto& name : catalog_.files() | std::views::keys | std::views::reverse) {
+            if (name.kind != Kind::kBase || ids_.contains(name)) continue;
+            const auto header = catalog_.header(name);
+            if (!header) continue;
+            const auto id = add_header(*header);
+            if (!asked.insert(id).second) continue;
+            for (const auto& earlier : vouched_for_by(*header, catalog_.listing()))
+                if (!ids_read_.contains(earlier) && ids_.try_emplace(earlier, id).second)
+                    catalog_.vouched_.insert(earlier);
+        }
+    }
+
+    void sort_groups() {
+        std::map<std::pair<std::int32_t, Epoch>, std::vector<Name>> groups;
+        for (const auto& name : catalog_.files() | std::views::keys)
+            if (!ids_.contains(name)) groups[{name.server, name.zxid.epoch()}].push_back(name);
+        std::set<Name> ends;
+        for (const auto& names : groups | std::views::values) ends.insert({names.front(), names.back()});
+        catalog_.expect(std::vector(ends.begin(), ends.end()));
+        for (const auto& name : ends) read_id(name);
+        for (const auto& names : groups | std::views::values) sort_group(names);
+    }
+
+    /// A history's files begin with a base, so none can hide between two logs of another. A branch need not begin with
+    /// a base. But it reuses zxids, so its timestamps are out of order with its neighbours'.
+    std::set<HistoryId> sample_ids(const std::vector<Name>& names) {
+        std::set<HistoryId> found{read_id(names.front()), read_id(names.back())};
+        if (found.contains(HistoryId::kNone) && names.size() > 2)
+            found.insert({read_id(names[1]), read_id(names.end()[-2])});
+        for (std::size_t at = 1; at < names.size(); ++at) {
+            if (names[at].kind == Kind::kBase) found.insert(read_id(names[at]));
+            if (names[at].time_ms < names[at - 1].time_ms) found.insert({read_id(names[at - 1]), read_id(names[at])});
+        }
+        found.erase(HistoryId::kNone);
+        return found;
+    }
+
     void sort_group(const std::vector<Name>& names) {
-        const auto id = read_id(names.front());
-        const auto agrees = [&](const Name& name) {
-            return (name.kind == Kind::kLog && name != names.back()) || read_id(name) == id;
-        };
-        bool uniform = !catalog_.options_.all_headers && id != HistoryId::kNone && std::ranges::all_of(names, agrees);
-        // A branch need not begin with a base. But it reuses zxids, so its timestamps are out of order with its
-        // neighbours'.
-        for (std::size_t at = 1; uniform && at < names.size(); ++at)
-            if (names[at].time_ms < names[at - 1].time_ms)
-                uniform = read_id(names[at - 1]) == id && read_id(names[at]) == id;
-        if (!uniform) catalog_.expect(names);
-        for (const auto& name : names) uniform ? void(ids_[name] = id) : void(read_id(name));
+        if (catalog_.options_.headers != Headers::kAll) {
+            const auto found = sample_ids(names);
+            if (found.size() == 1)
+                for (const auto& name : names) ids_[name] = *found.begin();
+            if (found.size() <= 1) return;
+        }
+        catalog_.expect(names);
+        for (const auto& name : names)
+            if (const auto id = read_id(name); id != HistoryId::kNone) ids_[name] = id;
     }
 
-    /// Assigns each unreadable file to the history of the preceding file, so that its states are reported as missing.
     void sort_unreadable() {
-        auto id = ids_.empty() ? id_or_synthetic({}, {}) : ids_.begin()->second;
-        for (const auto& name : catalog_.files() | std::views::keys) id = ids_.try_emplace(name, id).first->second;
+        std::map<Name, HistoryId> guesses;
+        for (const auto& name : catalog_.files() | std::views::keys)
+            if (!ids_.contains(name)) guesses[name] = guess_id(name);
+        ids_.merge(guesses);
+    }
+
+    /// Prefers the history of the preceding file, so that the states of an unreadable end are reported as missing.
+    [[nodiscard]] HistoryId guess_id(const Name& name) const {
+        const auto next = ids_.upper_bound(name);
+        const auto later = next == ids_.end() ? Lineage() : lineages_.at(next->second);
+        if (later.restored() && name.zxid >= later.first) return next->second;
+        const auto other = id_or_synthetic({}, name.zxid);
+        if (next != ids_.begin())
+            return may_follow_file(std::prev(next)->first, name) ? std::prev(next)->second : other;
+        if (later.restored()) return id_or_synthetic({.id = later.parent}, later.branched_at);
+        return next != ids_.end() && may_follow_file(name, next->first) ? next->second : other;
     }
 
     void join(const Name& log, const Point& from) {
@@ -158,17 +235,20 @@ private:
         const auto id = joined(own);
         const auto [place, is_new] = places_.try_emplace(id, histories_.size());
         if (is_new) {
-            histories_.push_back({lineages_[id], {}});
+            histories_.push_back({.lineage = lineages_[id], .names = {}, .is_unreadable = true});
             histories_.back().lineage.id = id;
         }
         catalog_.aliases_[own] = catalog_.aliases_[id] = id;
-        histories_[place->second].names.push_back(name);
+        auto& history = histories_[place->second];
+        history.names.push_back(name);
+        history.is_unreadable = history.is_unreadable && !ids_read_.contains(name);
     }
 
     Catalog& catalog_;
     std::vector<HistoryFiles> histories_;      // each with all its branches
     std::map<HistoryId, std::size_t> places_;  // in histories_
-    std::map<Name, HistoryId> ids_;
+    std::map<Name, HistoryId> ids_read_;
+    std::map<Name, HistoryId> ids_;  // read or guessed
     std::map<HistoryId, Lineage> lineages_;
     std::vector<std::pair<Name, Point>> continuations_;  // logs, each with the point before it
     std::map<HistoryId, HistoryId> joined_;              // the first id is another name of the second
@@ -176,7 +256,9 @@ private:
 
 Result<Catalog> Catalog::open(Store& store, CatalogOptions options) {
     Catalog catalog(store, options);
+    if (options.progress != nullptr) options.progress->step = Progress::Step::kListing;
     catalog.listing_ = ZABD_TRY(listing_of(store));
+    if (options.progress != nullptr) options.progress->step = Progress::Step::kReading;
     Classifier(catalog).run();
     ZABD_TRY(store.check());
     return catalog;
@@ -200,18 +282,58 @@ void Catalog::add_branches(HistoryFiles history) {
 void Catalog::expect(std::span<const Name> names) const {
     std::vector<std::string> logs;
     for (const auto& name : names)
-        if (name.kind == Kind::kLog) logs.push_back(files().at(name));
+        if (name.kind == Kind::kLog && !small_files_.contains(name)) logs.push_back(files().at(name));
     store_->expect(logs);
 }
 
+void Catalog::plan_reading(std::size_t files) const {
+    if (options_.progress != nullptr) options_.progress->plan(files);
+}
+
+/// Most logs are smaller than a head, and are read right after their headers. So a remote one is not fetched again.
+Result<std::unique_ptr<storage::Input>> Catalog::input_of(const Name& name, Store::Part part) const {
+    constexpr std::size_t kSmallFilesMax = 64;
+    if (const auto small = small_files_.find(name); small != small_files_.end())
+        return storage::input_of(small->second);
+    const auto& text = files().at(name);
+    if (options_.awaits_copies) await_copy(*store_, text);
+    auto input = ZABD_TRY(store_->get(text, part));
+    if (auto* progress = options_.progress) input = std::make_unique<CountedInput>(std::move(input), *progress);
+    if (part == Store::Part::kWhole || store_->traits().in_place) return input;
+    const auto head = std::make_shared<std::string>();
+    ZABD_TRY(input->read_up_to(Store::kHeadBytes, *head));
+    if (head->size() == Store::kHeadBytes) return storage::input_of(head, std::move(input));
+    if (small_files_.size() == kSmallFilesMax) small_files_.erase(small_files_.begin());
+    return storage::input_of(small_files_[name] = head);
+}
+
 Result<FileReader> Catalog::open_file(const Name& name, Store::Part part) const {
-    if (options_.awaits_copies) await_copy(*store_, files().at(name));
-    auto reader = ZABD_TRY(open_in(*store_, files().at(name), part));
-    if (const auto content = Name::of(reader.header()); content != name)
-        return failure(ErrorKind::kCorrupt, address_of(name) + ": has the content of " + content.text());
-    headers_read_.try_emplace(name, reader.header().timelines);
-    if (!reader.header().stale) digests_.try_emplace(name, reader.header().to.digest);
+    const auto failed = unreadable_.find(name);
+    if (failed != unreadable_.end() && is_withheld(name)) return std::unexpected(failed->second);
+    if (options_.progress != nullptr && part == Store::Part::kWhole) ++options_.progress->files;
+    auto input = input_of(name, part);
+    auto reader = input ? FileReader::open(std::move(*input), address_of(name)) : std::unexpected(input.error());
+    if (reader && Name::of(reader->header()) != name)
+        reader = failure(ErrorKind::kCorrupt,
+                         address_of(name) + ": has the content of " + Name::of(reader->header()).text());
+    if (reader) {
+        unreadable_.erase(name);
+        remember(reader->header());
+    } else {
+        unreadable_.insert_or_assign(name, reader.error());
+    }
     return reader;
+}
+
+void Catalog::remember(const Header& header) const {
+    const auto name = Name::of(header);
+    if (!headers_read_.try_emplace(name, header.timelines).second) return;
+    beginnings_.emplace(name, header.from);
+    if (histories_.empty() || header.lineage.id == HistoryId::kNone) return;
+    has_misplaced_file_ =
+        has_misplaced_file_ || std::ranges::none_of(branches_of(header.lineage.id), [&](auto* branch) {
+            return std::ranges::binary_search(branch->names, name);
+        });
 }
 
 Result<Header> Catalog::header(const Name& name) const {
@@ -219,19 +341,34 @@ Result<Header> Catalog::header(const Name& name) const {
     return reader.header();
 }
 
-void Catalog::read_header(const Name& name) const {
-    if (!headers_read_.contains(name)) (void)header(name);
+bool Catalog::read_header(const Name& name) const {
+    return headers_read_.contains(name) || (!unreadable_.contains(name) && header(name));
 }
 
-std::optional<std::int64_t> Catalog::digest_of(const Name& name) const {
-    const auto found = digests_.find(name);
-    return found == digests_.end() ? std::nullopt : std::optional(found->second);
+bool Catalog::continues(const Name& log, const Name& file) const {
+    return read_header(log) && Name::of(beginnings_.at(log), log.server, file.kind) == file;
 }
 
-bool Catalog::was_removed(const Name& name) const {
-    if (removed_.contains(name)) return true;
-    const auto input = store_->get(files().at(name), Store::Part::kHead);
-    return !input && !storage::is_damage(input.error()) && is_outdated() && removed_.contains(name);
+bool Catalog::is_cold(const Name& name) const {
+    return !read_header(name) && store_->obstacle_of(files().at(name)) == Obstacle::kCold;
+}
+
+bool Catalog::is_withheld(const Name& name) const {
+    return !read_header(name) && withholds(store_->obstacle_of(files().at(name)));
+}
+
+ObjectInfo Catalog::info_of(const Name& name) const { return store_->info_of(files().at(name)).value_or(ObjectInfo()); }
+
+bool Catalog::is_stored(const Name& name) const {
+    const auto listed = files().find(name);
+    const auto text = listed == files().end() ? stored_name(name, store_->traits()) : listed->second;
+    const auto input = store_->get(text, Store::Part::kHead);
+    return input || withholds(store_->obstacle_of(text)) || storage::is_damage(input.error());
+}
+
+bool Catalog::was_removed(const Name& name, const Error& error) const {
+    if (storage::is_damage(error) || withholds(store_->obstacle_of(files().at(name)))) return false;
+    return removed_.contains(name) || (is_outdated() && removed_.contains(name));
 }
 
 bool Catalog::is_outdated() const {
@@ -327,13 +464,13 @@ Result<void> LiveArchive::attempt(const std::function<bool(const Catalog&)>& wor
     for (int failures = 0;;) {
         const auto catalog = ZABD_TRY(Catalog::open(store, reading));
         const auto needs_all_headers = [&] {
-            return !reading.all_headers &&
-                   (catalog.has_seen_fork() || (wanted && catalog.branches_of(*wanted).empty()));
+            return reading.headers == Headers::kFew && (catalog.has_seen_fork() || catalog.has_misplaced_file() ||
+                                                        (wanted && catalog.branches_of(*wanted).empty()));
         };
         const bool succeeded = !needs_all_headers() && work(catalog);
         ZABD_TRY(store.check());
         if (needs_all_headers()) {
-            reading.all_headers = true;
+            reading.headers = Headers::kAll;
         } else if (succeeded || ++failures == kFailuresMax || !catalog.is_outdated()) {
             return {};
         }

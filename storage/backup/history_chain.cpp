@@ -141,6 +141,9 @@ void HistoryChain::expect(Zxid after, Zxid goal) const {
     const auto first = std::ranges::upper_bound(names_, after, {}, &Name::zxid);
     const auto last = std::ranges::upper_bound(first, names_.end(), goal, {}, &Name::zxid);
     catalog_->expect({first, last});
+    // Of the members' copies, one is replayed.
+    const auto is_replayed = [&](const Name& name) { return name.server == first->server; };
+    catalog_->plan_reading(static_cast<std::size_t>(std::count_if(first, last, is_replayed)));
 }
 
 Result<void> HistoryChain::follow(const Reader& reader) const {
@@ -149,20 +152,21 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
     for (std::int32_t server = 0; !reader.done();) {
         const auto at = reader.zxid(), branch = branch_from(at);
         if (at >= branch) break;
-        Result<void> outcome;
+        std::optional<Error> failed;  // the first log that could have continued
         for (const auto& log : logs_after(at, server)) {
             const auto opened = catalog_->header(log);
             if (opened && opened->from.zxid > at) continue;
-            outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
+            auto outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
             // Transactions before a corrupt frame have passed their checksums, so another file can continue from there.
             // An error at the end of a file is final, because the tree is then wrong.
             const bool passable =
                 outcome || outcome.error().code == ErrorKind::kIo || storage::is_damage(outcome.error());
             if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
+            if (!outcome && !failed) failed = with_remedy(outcome.error(), log, reader.goal);
             server = log.server;
             if (reader.zxid() != at || reader.done()) break;
         }
-        if (reader.zxid() == at && !reader.done()) return outcome;
+        if (reader.zxid() == at && !reader.done()) return failed ? std::unexpected(*failed) : Result<void>();
         if (reader.zxid() > expected) expect(at, expected = reader.zxid());
         // The header of a file that was skipped may show a fork.
         const auto end = std::ranges::upper_bound(names_, reader.zxid(), {}, &Name::zxid);
@@ -180,17 +184,41 @@ Error HistoryChain::gap_error(Zxid from, Zxid target) const {
                                              catalog_->address_of(*next), hex(from))};
 }
 
+Error HistoryChain::with_remedy(Error error, const Name& file, Zxid target) const {
+    if (!catalog_->is_cold(file)) return error;
+    std::vector<Name> logs;
+    if (const auto own = logs_.find(file.server); own != logs_.end()) {
+        auto reached = file.zxid;
+        for (auto log = std::ranges::upper_bound(own->second, reached, {}, &Name::zxid);
+             log != own->second.end() && reached < target; ++log) {
+            logs.push_back(*log);
+            reached = log->zxid;
+        }
+    }
+    error.where += ". This state needs that file";
+    if (!logs.empty())
+        error.where +=
+            fmt::format(" and the {} logs of server={} from {} to {}: bring back those that are cold", logs.size(),
+                        file.server, catalog_->files().at(logs.front()), catalog_->files().at(logs.back()));
+    return error;
+}
+
 Error HistoryChain::not_covered(const RecoveryTarget& target) const {
-    std::optional<Name> earlier, later;
+    std::optional<Name> earlier, later, base;
     for (const auto& name : names_) {
         if (target.zxid ? name.zxid <= *target.zxid : name.time_ms <= target.time_ms) {
             earlier = name;
+            if (name.kind == Kind::kBase) base = name;
         } else if (!later && name.kind == Kind::kBase) {
             later = name;
         }
     }
     auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place(), target.text(),
                             history_text(histories_.front()->id()));
+    if (earlier && (!base || history_of(base->zxid) != history_of(earlier->zxid))) {
+        text += ", because the base backup (*.base) that its logs continue is missing";
+        earlier.reset();
+    }
     if (earlier) text += ". The last one before it is " + name_text(*earlier);
     if (later) text += ". The first one after it is " + name_text(*later);
     if (earlier && later && earlier->server != 0 &&

@@ -53,7 +53,10 @@ public:
 
     /// Why no logs lead from `from` to `target`.
     [[nodiscard]] Error gap_error(Zxid from, Zxid target) const;
-    /// Names the states nearest to the target, and a member that may still close the gap between them.
+    /// `error` is that of `file`. If the file is cold, adds which files lead from there to `target`.
+    [[nodiscard]] Error with_remedy(Error error, const Name& file, Zxid target) const;
+    /// Names a base that is missing. Or names the states nearest to the target, and a member that may still close the
+    /// gap between them.
     [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
 
 private:

@@ -43,7 +43,8 @@ std::vector<std::string> Listing::notes() const {
     for (const auto& text : unused | std::views::take(kNamedMax)) {
         auto why = why_packed(text);
         if (const auto name = Name::parse_start(text); name && files.contains(*name)) why = "the original is there";
-        if (why.empty()) why = text.starts_with("unfinished-") ? "it is incomplete" : "zabd gives no file such a name";
+        if (text.starts_with("unfinished-") || text.ends_with(".partial")) why = "it is incomplete";
+        if (why.empty()) why = "zabd gives no file such a name";
         lines.push_back(fmt::format("{} is not used: {}", printable(text), why));
     }
     if (unused.size() > kNamedMax)

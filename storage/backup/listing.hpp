@@ -12,6 +12,9 @@
 
 namespace zabd::backup {
 
+/// The name of the log that leads to a base. A single backup has none, nor has the first base after a gap.
+[[nodiscard]] inline Name log_to(const Name& base) { return {base.zxid, base.time_ms, base.server, Kind::kLog}; }
+
 struct Listing {
     std::map<Name, std::string> files{};  // with their names in the store, which may end with .gz
     std::vector<std::string> unused{};
@@ -23,6 +26,8 @@ struct Listing {
     [[nodiscard]] std::optional<Zxid> highest() const {
         return files.empty() ? std::nullopt : std::optional(files.rbegin()->first.zxid);
     }
+
+    [[nodiscard]] bool has_log_to(const Name& base) const { return files.contains(log_to(base)); }
 
     /// Lines for the operator about `unused`.
     [[nodiscard]] std::vector<std::string> notes() const;

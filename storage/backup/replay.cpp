@@ -14,7 +14,12 @@ Replay::Replay(Filter filter) : filter_(std::move(filter)), state_(std::make_uni
 
 Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) {
     auto reader = ZABD_TRY(catalog.reader(name));
+    return read(reader, catalog.address_of(name), up_to);
+}
+
+Result<void> Replay::read(FileReader& reader, const std::string& address, Zxid up_to) {
     header_ = reader.header();
+    const auto name = Name::of(header_);
     const auto on_transaction = [&](const Transaction& transaction) {
         ended_ = transaction.header.zxid > up_to;
         return ended_ ? Result<void>() : apply(transaction);
@@ -26,30 +31,39 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) 
     const auto expected = static_cast<std::uint64_t>(header_.to.digest);
     if (digest == expected) return {};
     return failure(ErrorKind::kCorrupt, fmt::format("{}: leads to a tree with the digest {:x}, but the server had {:x}",
-                                                    catalog.address_of(name), digest, expected));
+                                                    address, digest, expected));
 }
 
 Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
     const auto* const history = chain.history_of(target);
     if (history == nullptr) return std::unexpected(chain.not_covered({.zxid = target}));
+    std::optional<Name> first_skipped;
+    const auto without_base = [&](std::string_view more) {
+        auto error = chain.with_remedy(skipped_bases_.front(), *first_skipped, target);
+        error.where += more;
+        return std::unexpected(std::move(error));
+    };
     for (const auto& base : history->names | std::views::reverse) {
         if (base.kind != Kind::kBase || base.zxid > target) continue;
         auto loaded = read(chain.catalog(), base);
         if (!loaded && !storage::is_damage(loaded.error()) && loaded.error().code != ErrorKind::kIo) return loaded;
         if (!loaded) {
             skipped_bases_.push_back(std::move(loaded.error()));
+            if (!first_skipped) first_skipped = base;
             continue;
         }
         if (header_.stale && base.zxid != target) continue;
         auto followed = read_logs(chain, target);
-        if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
+        if (followed && (zxid_seen_ == target || ended_)) return followed;
+        if (first_skipped && (followed || followed.error().code == ErrorKind::kIo))
+            return without_base(". Without it, the last state is zxid=" + hex(zxid_seen_));
+        if (followed) return std::unexpected(chain.gap_error(zxid_seen_, target));
+        if ((followed.error().code == ErrorKind::kCorrupt || followed.error().code == ErrorKind::kIo) &&
+            zxid_seen_ < target)
             followed.error().where += ". The last recoverable state is zxid=" + hex(zxid_seen_);
-        if (!followed || zxid_seen_ == target || ended_) return followed;
-        if (skipped_bases_.empty()) return std::unexpected(chain.gap_error(zxid_seen_, target));
-        return failure(ErrorKind::kCorrupt,
-                       skipped_bases_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
+        return followed;
     }
-    return std::unexpected(skipped_bases_.empty() ? chain.not_covered({.zxid = target}) : skipped_bases_.front());
+    return first_skipped ? without_base("") : std::unexpected(chain.not_covered({.zxid = target}));
 }
 
 Result<void> Replay::read_to_end(const HistoryChain& chain) { return read_logs(chain, kZxidUnknown); }

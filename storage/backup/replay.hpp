@@ -28,8 +28,10 @@ public:
 
     /// A base replaces the state. A log continues it, but not beyond `up_to`.
     Result<void> read(const Catalog& catalog, const Name& name, Zxid up_to = kZxidUnknown);
+    /// The same for an open file. `address` names it in errors.
+    Result<void> read(FileReader& reader, const std::string& address, Zxid up_to = kZxidUnknown);
     /// Reads the newest intact base that is not after `target`, and replays the logs from there. If no transaction has
-    /// that zxid, the result is the last state before it.
+    /// that zxid, the result is the last state before it. If a file is cold, the error says which to bring back.
     Result<void> read_to(const HistoryChain& chain, Zxid target);
     /// Replays logs until the first gap, or the end of the chain.
     Result<void> read_to_end(const HistoryChain& chain);

@@ -62,6 +62,11 @@ std::string notes_of(const Replay& replay, const HistoryChain& chain, const Rest
     if (replay.header().stale) notes += "note: " + stale_text(replay.header()) + "\n";
     for (const auto& error : replay.skipped_bases())
         notes += "note: used an earlier base backup because of " + error.where + "\n";
+    if (const auto& unreadable = chain.catalog().unreadable(); !unreadable.empty())
+        notes += fmt::format(
+            "note: files that could not be read, so that a fork or another history in them would go unnoticed: {}. The "
+            "last is {}\n",
+            unreadable.size(), unreadable.rbegin()->second.where);
     const auto& last = chain.names().back();
     if (target.time_ms > last.time_ms && replay.zxid_seen() == last.zxid)
         notes +=
@@ -165,7 +170,7 @@ Result<void> write_all(const NewHistory& history, const NewDirectories& director
 }
 
 Result<std::string> restore_into(NewDirectories& directories, Store& store, const RestoreOptions& options) {
-    const LiveArchive archive{store, {.awaits_copies = true}, options.history};
+    const LiveArchive archive{store, {.awaits_copies = true, .progress = options.progress}, options.history};
     std::optional<Result<void>> begun;
     auto archived = archive.read([&](const Catalog& catalog) -> Result<ArchivedState> {
         const bool chooses = options.takes_newest && !options.history;
@@ -182,6 +187,7 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
                        "this member has that history already. To start over, restore one member without --id and "
                        "--epoch, and use the command that it prints");
 
+    if (options.progress != nullptr) options.progress->step = Progress::Step::kWriting;
     auto& replay = archived->replay;
     const auto zxid = replay.zxid_seen();
     const auto& parent = archived->history;

@@ -6,6 +6,7 @@
 
 #include "base/lineage.hpp"
 #include "base/result.hpp"
+#include "storage/backup/progress.hpp"
 #include "storage/backup/recovery_target.hpp"
 #include "storage/backup/store/store.hpp"
 
@@ -37,6 +38,7 @@ struct RestoreOptions {
     Purpose purpose = Purpose::kSuccessor;
     bool takes_newest = false;               // history, as newest_history() finds it
     std::optional<ReplacedData> replaced{};  // if set, the only `to` may have data
+    Progress* progress = nullptr;
 };
 
 /// "billing (/billing), search (/teams/search)", or "none". Leaves out a record that has lost its subtree.

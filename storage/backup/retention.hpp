@@ -7,9 +7,14 @@
 //   earlier base is older than the next by the difference of their timestamps, but by at most the base interval. So
 //   downtime may not count.
 // - Single backups stay, and so do files that somebody else has compressed.
-// - The oldest base that stays is read first. If it is corrupt, an older one stays as well.
+// - The oldest base that stays is read first. If it is unreadable, an older one stays as well. If it is only cold, a
+//   newer base is read in its place.
+// - A file whose header is unreadable may be a single backup, or of another branch. It goes only if the next log's
+//   header names it, or if a readable base vouches for it (vouching.hpp) and its neighbours' names show that it is no
+//   single backup. After a run of cold files, the headers of older logs are not tried.
 //
-// Errors    those of the store. If it fails while it is listed or read, nothing is removed. What a crash leaves is removed the next time.
+// Errors    those of the store. If it fails while it is listed or read, nothing is removed. What a crash leaves is
+//           removed the next time. If unreadable files stay, the error says so after the others were removed.
 #pragma once
 
 #include "base/time.hpp"
@@ -37,8 +42,13 @@ public:
     [[nodiscard]] bool missed_base() const { return missed_base_; }
 
 private:
-    [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const SourceState& own, const Name& newest,
-                                            Instant now) const;
+    struct Expired {
+        std::vector<Name> old;
+        std::vector<Name> doubtful;  // old too, but they stay
+    };
+
+    [[nodiscard]] Expired expired(const Catalog& catalog, const SourceState& own, const Name& newest,
+                                  Instant now) const;
     [[nodiscard]] std::vector<std::pair<Millis, Name>> by_age(const std::vector<Name>& names, Instant now) const;
 
     RetentionOptions options_;

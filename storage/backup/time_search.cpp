@@ -56,7 +56,7 @@ public:
         if (server_ != nullptr) present_ = ZABD_TRY(server_->present());
         const auto found = ZABD_TRY(chain_ != nullptr ? search_chain() : read_from(std::nullopt));
         if (found.size() > 1) return ambiguous_time("a clock was set back, so it may be", found);
-        if (!found.front()) return std::unexpected(chain_->not_covered({.time_ms = time_ms_}));
+        if (!found.front()) return std::unexpected(out_of_reach_.value_or(chain_->not_covered({.time_ms = time_ms_})));
         if (chain_ == nullptr || !names_contradict(*chain_, *found.front(), time_ms_)) return *found.front();
         std::optional<Zxid> by_names;
         for (const auto& name : chain_->names())
@@ -109,7 +109,10 @@ private:
                                           .read = [this](const Name& log, Zxid up_to) { return read_log(log, up_to); },
                                           .goal = end_};
         for (;;) {
-            (void)chain_->follow(reader);  // corruption is a gap here, and an error for whoever needs the file
+            // An unreadable file is a gap here, and an error for whoever needs the file.
+            const auto followed = chain_->follow(reader);
+            if (!followed && followed.error().code == ErrorKind::kIo && !crossings_.passed())
+                out_of_reach_ = followed.error();
             const auto next = std::ranges::upper_bound(names, at_, {}, &Name::zxid);
             if (done() || next == names.end()) return {};
             if (present_ && present_->has_log(at_, next->zxid)) ZABD_TRY(read_server(next->zxid));
@@ -157,6 +160,7 @@ private:
     Zxid end_ = kZxidUnknown;  // the search goes at least up to here
     TimeCrossings crossings_{time_ms_};
     Zxid at_;
+    std::optional<Error> out_of_reach_;  // of a log before the target time
 };
 
 }  // namespace

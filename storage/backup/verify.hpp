@@ -1,19 +1,27 @@
-// `zabd verify`: reads every file of a backup or an archive, rebuilds the states, and reports the restorable ranges.
+// `zabd verify`: checks a backup or an archive, and reports the restorable ranges.
+//
+// - A full check reads every file once, and rebuilds the states.
+// - The regular check trusts the listing. It reads only the files of its plan (reading_plan.hpp), and checks their
+//   checksums and what they continue.
 //
 // These are reported as problems: a file that is corrupt or missing; a gap in an archive that no member's files close;
 // members whose trees differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The
 // rest is still read. A file that is removed meanwhile is not a problem: the report then begins after it.
-// Nor is a gap between single backups, or before a member's first file.
+// Nor is a failed upload that a later log replaces, a gap between single backups, or a gap before a member's first
+// file. A cold file is a problem only if the newest state needs it, and in the regular check so is a forbidden one.
 //
-// Effects   changes nothing.
+// Effects   changes nothing in the store.
 // Errors    those of Catalog::open() and HistoryChain::choose().
 #pragma once
 
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "storage/backup/format.hpp"
+#include "storage/backup/progress.hpp"
+#include "storage/backup/reading_plan.hpp"
 #include "storage/backup/store/store.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,18 +31,25 @@ struct VerifyOptions {
     std::optional<HistoryId> history{};    // verify only its chain. nullopt: all files
     std::optional<Millis> fresher_than{};  // maximum age of the newest chain's last file
     WallTime now{};
+    std::optional<RecordPlace> regular{};  // nullopt: a full check
+    Progress* progress = nullptr;
 };
 
-/// Every state from `first` to `last` can be restored from the files of one member.
+/// The files of one member lead from `first` to `last`.
 struct Span {
+    struct Tree {
+        std::size_t nodes = 0;
+        std::size_t sessions = 0;
+        std::uint64_t digest = 0;
+    };
+
     Name first;
     Name last{};
     bool of_archive = false;  // else a backup
+    bool was_read = true;     // else the listing stands in for some of its files
     std::size_t bases = 0;
     std::size_t logs = 0;
-    std::size_t nodes = 0;  // this and the following: at `last`
-    std::size_t sessions = 0;
-    std::uint64_t digest = 0;
+    std::optional<Tree> tree{};  // at `last`, if it was rebuilt
     std::string members{};
     std::string history{};  // HistoryFiles::text()
 };
@@ -43,9 +58,13 @@ struct VerifyReport {
     std::vector<Span> spans;
     std::vector<std::string> notes;
     std::vector<std::string> problems;
+    std::size_t files_read = 0;
+    std::size_t files_read_earlier = 0;
+    std::size_t files_unread = 0;
 };
 
 Result<VerifyReport> verify(Store& store, const VerifyOptions& options = {});
+/// Says "all files are whole" only if this run has read them all.
 [[nodiscard]] std::string text_of(const VerifyReport& report);
 
 /// For a backup with Header::stale.

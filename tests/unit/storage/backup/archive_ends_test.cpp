@@ -17,14 +17,16 @@ struct CountedArchive {
         const auto header_of = [this](const Name& name) -> Result<Header> {
             ++headers_read;
             if (error) return failure(*error, "");
+            if (is_cold(name)) return failure(ErrorKind::kIo, "");
             return Header{.lineage = {HistoryId{name.zxid.epoch()}}};
         };
-        return read_ends(names, header_of, {HistoryId{last.epoch()}, last});
+        return read_ends(names, header_of, {HistoryId{last.epoch()}, last}, is_cold);
     }
 
     std::vector<Name> names;
     std::int64_t time_ms = 0;
     std::optional<ErrorKind> error;
+    std::function<bool(const Name&)> is_cold = [](const Name&) { return false; };
     int headers_read = 0;
 };
 
@@ -57,6 +59,18 @@ TEST_CASE("a header that cannot be read now is an error, and a corrupt one is sk
     CHECK_FALSE(archive.read(Zxid::of(1, 1)));
     archive.error = ErrorKind::kCorrupt;
     CHECK(archive.read(Zxid::of(1, 1)).value().histories.empty());
+}
+
+TEST_CASE("cold files hold up a start only if they may show that its data are not current", "[backup][ends]") {
+    CountedArchive archive;
+    archive.add(100, 5);
+    archive.time_ms += 86'400'000;
+    archive.add(1, 10);
+    archive.is_cold = [](const Name& name) { return name.zxid.epoch() == 100 || name.zxid == Zxid::of(1, 10); };
+    CHECK(archive.read(Zxid::of(1, 5)).value().histories.at(0).ends.at(0).last == Zxid::of(1, 10));
+    archive.is_cold = [](const Name&) { return true; };
+    CHECK(archive.read(Zxid::of(1, 10)).value().histories.at(0).lineage.id == HistoryId{1});
+    CHECK_FALSE(archive.read(Zxid::of(1, 5)));
 }
 
 }  // namespace
