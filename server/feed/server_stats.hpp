@@ -52,6 +52,8 @@ struct ArchiveStats {
     std::int64_t base_time_ms = 0;  // 0: there is no base backup yet
     std::uint64_t failures = 0;
     std::uint64_t gaps = 0;
+    std::int64_t failing_ms = 0;  // since the first of the failures that still last
+    std::string cause{};          // of the last one; everybody may read it
 };
 
 using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit

@@ -91,23 +91,32 @@ void ArchiveThread::write_base(backup::Destination& archiver) {
 
 void ArchiveThread::conclude(Task& task, const Result<void>& outcome, Millis pause,
                              const backup::Destination& archiver) {
-    constexpr Millis kRetryFirst{100}, kRetryMax{60'000}, kLinePause{600'000};
+    constexpr Millis kRetryFirst{100}, kRetryMax{60'000};
     const auto now = archive_clock();
     const bool failed = !outcome && outcome.error().code != ErrorKind::kInUse && !access_.stopping();
     task.retry = failed ? std::clamp(2 * task.retry, kRetryFirst, kRetryMax) : Millis(0);
     task.due = now + (outcome ? pause : std::max(task.retry, kRetryFirst));
-    if (failed && (!failure_logged_ || now - *failure_logged_ >= kLinePause)) {
-        failure_logged_ = now;
-        log_error("cannot archive, and will try again: {}", outcome.error().where);
-    }
-    if (outcome && log_.retry == Millis(0) && !archiver.base_is_due() && std::exchange(failure_logged_, {}))
-        log_info("the archive is up to date again: {}", options_.key);
+    if (failed) note_failure(outcome.error().where, now);
+    const bool is_well = outcome && log_.retry == Millis(0) && !archiver.base_is_due();
+    if (is_well && std::exchange(logged_, {})) log_info("the archive is up to date again: {}", options_.key);
 
     const std::lock_guard lock(mutex_);
-    stats_.failures += failed ? 1 : 0;
+    if (is_well) failing_since_.reset();
     if (!archiver.position()) return;
     stats_.base_time_ms = archiver.position()->base_time_ms;
     zxid_ = archiver.position()->file.zxid;
+}
+
+void ArchiveThread::note_failure(const std::string& cause, Instant now) {
+    constexpr Millis kSameLinePause{600'000}, kOtherLinePause{60'000};
+    if (!logged_ || now - logged_->at >= (cause == logged_->cause ? kSameLinePause : kOtherLinePause)) {
+        logged_ = Logged{now, cause};
+        log_error("cannot archive, and will try again: {}", cause);
+    }
+    const std::lock_guard lock(mutex_);
+    ++stats_.failures;
+    failing_since_ = failing_since_.value_or(now);
+    stats_.cause = options_.has_private_errors ? options_.key + " fails. See this server's log" : cause;
 }
 
 void ArchiveThread::answer(const Result<Zxid>& outcome) {
@@ -131,6 +140,11 @@ ArchiveStats ArchiveThread::stats() const {
     const std::lock_guard lock(mutex_);
     auto stats = stats_;
     stats.lag_ms = (archive_clock() - complete_at_).count();
+    if (failing_since_) {
+        stats.failing_ms = (archive_clock() - *failing_since_).count();
+    } else {
+        stats.cause.clear();
+    }
     return stats;
 }
 

@@ -19,6 +19,7 @@ struct ArchiveThreadOptions {
     std::vector<std::filesystem::path> directories{};  // in the data directory; created whenever they are missing
     /// Runs on the new thread.
     std::function<std::unique_ptr<backup::Destination>(Instant now, backup::OnGap)> open;
+    bool has_private_errors = false;  // a command may print anything, and the health record is public
 };
 
 class ArchiveThread {
@@ -48,9 +49,14 @@ private:
         Instant due{};
         Millis retry{0};  // 0: the last attempt succeeded
     };
+    struct Logged {
+        Instant at;
+        std::string cause;
+    };
 
     void run() noexcept;
     void note_gap(const std::string& why);
+    void note_failure(const std::string& cause, Instant now);
     void write_log(backup::Destination& archiver);
     void write_base(backup::Destination& archiver);
     void conclude(Task& task, const Result<void>& outcome, Millis pause, const backup::Destination& archiver);
@@ -64,7 +70,7 @@ private:
     Task log_;
     Task base_;
     std::vector<DataAccess::Archived> waiting_;  // for the attempt that is under way
-    std::optional<Instant> failure_logged_;      // nullopt: all is well
+    std::optional<Logged> logged_;               // the last line about a failure. nullopt: all is well
 
     mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
@@ -72,6 +78,7 @@ private:
     bool ending_ = false;
     Instant complete_at_;  // the archive has all that was applied by then
     std::optional<Zxid> zxid_;
+    std::optional<Instant> failing_since_;
     ArchiveStats stats_;
 
     std::future<void> thread_;

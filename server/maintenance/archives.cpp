@@ -42,10 +42,14 @@ void Archives::start_forwarder() {
     const auto open = [this, queue](Instant, backup::OnGap on_gap) {
         return std::make_unique<backup::Forwarder>(
             files_, backup::ForwarderOptions{command_in(config_.backup.archive_directory), queue,
-                                             config_.layout().file(SideFile::kArchivePosition), std::move(on_gap)});
+                                             config_.layout().file(SideFile::kArchivePosition), std::move(on_gap),
+                                             std::launch::async});
     };
-    all_.push_back(&forwarder_.emplace(
-        access_, ArchiveThreadOptions{"zabd.archive.command", config_.backup.log_interval, {queue}, open}));
+    all_.push_back(&forwarder_.emplace(access_, ArchiveThreadOptions{.key = "zabd.archive.command",
+                                                                     .log_interval = config_.backup.log_interval,
+                                                                     .directories = {queue},
+                                                                     .open = open,
+                                                                     .has_private_errors = true}));
 }
 
 void Archives::start_local() {
@@ -66,17 +70,18 @@ void Archives::start_local() {
     }
     auto thread = of_archiver(directory.empty() ? "zabd.archive.command" : "zabd.archive.directory", options);
     if (!config_.backup.archive_command.empty()) thread.directories = {forwarder_ ? queue : outbox};
+    thread.has_private_errors = directory.empty();
     all_.push_back(&local_.emplace(access_, std::move(thread)));
 }
 
 void Archives::start_bucket() {
     const auto layout = config_.layout();
-    (void)storage::real_file_system().remove_tree(layout.file(SideFile::kStoreDownloads));  // what a crash has left
+    (void)storage::real_file_system().remove_tree(layout.file(SideFile::kStoreDownloads));  // 0.6.0 has used it
     auto thread =
         of_archiver("zabd.archive.store", {.open_store = [this] { return open_bucket(config_, access_.stopping()); },
                                            .position_file = layout.file(SideFile::kStorePosition),
                                            .destination = config_.backup.archive_store});
-    thread.directories = {layout.file(SideFile::kStoreOutbox), layout.file(SideFile::kStoreDownloads)};
+    thread.directories = {layout.file(SideFile::kStoreOutbox)};
     all_.push_back(&bucket_.emplace(access_, std::move(thread)));
 }
 
@@ -134,8 +139,13 @@ ArchiveStats Archives::stats() const {
     ArchiveStats worst{.base_time_ms = INT64_MAX};
     for (const auto* thread : all_) {
         const auto one = thread->stats();
-        worst = {std::max(worst.lag_ms, one.lag_ms), std::min(worst.base_time_ms, one.base_time_ms),
-                 worst.failures + one.failures, worst.gaps + one.gaps};
+        const auto& longer = one.cause.empty() || one.failing_ms < worst.failing_ms ? worst : one;
+        worst = ArchiveStats{std::max(worst.lag_ms, one.lag_ms),
+                             std::min(worst.base_time_ms, one.base_time_ms),
+                             worst.failures + one.failures,
+                             worst.gaps + one.gaps,
+                             longer.failing_ms,
+                             longer.cause};
     }
     return worst;
 }

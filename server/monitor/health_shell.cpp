@@ -48,12 +48,17 @@ void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
 /// The archive is stale once it has missed this many of its intervals: five minutes by default.
 void warn_of_archive(HealthWarnings& warnings, const ArchiveStats& archive, Millis interval) {
     constexpr int kIntervalsMissed = 30;
-    if (Millis(archive.lag_ms) <= std::min<Millis>(kIntervalsMissed * interval, interval + std::chrono::minutes(5)))
-        return;
-    warnings.push_back({wire::WarningKind::kArchive,
-                        fmt::format("the archive is {} s behind. See this server's log, and repair the archive's "
-                                    "store, directory or command",
-                                    archive.lag_ms / 1000)});
+    const auto limit = std::min<Millis>(kIntervalsMissed * interval, interval + std::chrono::minutes(5));
+    const auto warn = [&](std::string text) { warnings.push_back({wire::WarningKind::kArchive, std::move(text)}); };
+    if (Millis(archive.lag_ms) > limit) {
+        warn(fmt::format("the archive is {} s behind: {}", archive.lag_ms / 1000,
+                         archive.cause.empty()
+                             ? "its store, directory or command does not finish. See this server's log"
+                             : archive.cause));
+    } else if (Millis(archive.failing_ms) > limit) {
+        warn(fmt::format("the archive has lacked a new base backup for {} s: {}", archive.failing_ms / 1000,
+                         archive.cause));
+    }
 }
 
 /// Space is short below what the server's next files need, or below a tenth of a disk of usual size.

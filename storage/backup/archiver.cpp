@@ -95,15 +95,15 @@ Result<void> Archiver::continue_base(Instant now, Pace pace) {
     if (job_.valid()) return finish_step(collect_job(now), now);
     auto outcome = staged_base_ ? Result<void>() : write_base_piece(now, pace);
     if (!outcome || staged_base_) base_.reset();
-    if (staged_base_)
-        job_ = std::async(store_.write_only ? std::launch::deferred : options_.jobs,
-                          [this, name = Name::of(*staged_base_)] { return put(name); });
+    if (staged_base_) {
+        job_ = std::async(options_.jobs, [this, name = Name::of(*staged_base_)] { return put(name); });
+        if (store_.write_only) job_.wait_for(kCommandAlone);
+    }
     return finish_step(std::move(outcome), now);
 }
 
 Result<void> Archiver::collect_job(Instant now) {
-    constexpr Millis kWaitMax{20};
-    if (job_.wait_for(kWaitMax) == std::future_status::timeout) return {};
+    if (job_.wait_for(kJobWaitMax) == std::future_status::timeout) return {};
     auto outcome = job_.get();
     if (staged_base_) return after_put(staged_base_, std::move(outcome), now);
     if (!outcome && options_.on_retention_failure) options_.on_retention_failure(outcome.error());
@@ -130,6 +130,7 @@ Result<void> Archiver::finish_step(Result<void> outcome, Instant now) {
 }
 
 Result<void> Archiver::write_due_log(Instant now) {
+    if (staged_log_ && position_ && !store_.write_only) ZABD_TRY(is_stored(position_->file));  // tests the password
     ZABD_TRY(store_log(now));
     const auto present = ZABD_TRY(source_.applied());
     const auto log = present.header(Kind::kLog, {});
@@ -211,7 +212,7 @@ Result<void> Archiver::check_position(const SourceState& present, Instant now) {
         }
         for (const auto& name : needed) {
             const bool stored = ZABD_TRY(is_stored(name));
-            if (!stored && position_) begin_timeline(store_.place + " lacks " + name.text());
+            if (!stored && position_) begin_timeline(store_.place + " lacks an intact " + name.text());
         }
     }
     return {};
@@ -219,13 +220,20 @@ Result<void> Archiver::check_position(const SourceState& present, Instant now) {
 
 /// Also fails if the password has changed, because no restore could read files under two.
 Result<bool> Archiver::is_stored(const Name& name) const {
-    const auto store = options_.open_store();
-    const auto input = store->get(stored_name(name, store_), Store::Part::kHead);
-    if (input) return true;
-    if (input.error().code == ErrorKind::kCorrupt)
-        return failure(ErrorKind::kIo, input.error().where + ". Set the former password again, or use a new prefix");
-    auto names = ZABD_TRY(store->list());  // an outage or a temporarily unmounted volume is not a gap
-    return Listing::of(std::move(names)).files.contains(name);
+    constexpr std::size_t kOthersTried = 3;
+    const auto text = stored_name(name, store_);
+    auto store = options_.open_store();
+    const auto input = store->get(text, Store::Part::kHead);
+    if (input || withholds(store->obstacle_of(text))) return true;
+    if (!store->check()) store = options_.open_store();  // it may fail only for this object
+    auto names = ZABD_TRY(store->list());                // an outage or a temporarily unmounted volume is not a gap
+    auto files = Listing::of(std::move(names)).files;
+    if (files.erase(name) == 0) return false;
+    if (input.error().code != ErrorKind::kCorrupt) return true;
+    std::erase_if(files, [&](const auto& file) { return file.first.server != name.server; });
+    for (const auto& other : files | std::views::values | std::views::reverse | std::views::take(kOthersTried))
+        if (store->get(other, Store::Part::kHead)) return false;  // so the password is right, and the object corrupt
+    return failure(ErrorKind::kIo, input.error().where + ". Set the former password again, or use a new prefix");
 }
 
 /// Archives the transactions from the position to `header.to`.
@@ -251,21 +259,45 @@ Result<void> Archiver::store_log(Instant now) {
     return staged_log_ ? after_put(staged_log_, put(Name::of(*staged_log_)), now) : Result<void>();
 }
 
-Result<void> Archiver::put(const Name& name) const { return options_.open_store()->put(stored_name(name, store_)); }
+/// ErrorKind::kInUse: another object has this name, or one that cannot be compared.
+Result<void> Archiver::put(const Name& name) const {
+    const auto store = options_.open_store();
+    const auto text = stored_name(name, store_);
+    auto outcome = store->put(text);
+    if (!outcome && withholds(store->obstacle_of(text))) outcome.error().code = ErrorKind::kInUse;
+    return outcome;
+}
 
 Result<void> Archiver::after_put(std::optional<Header>& staged, Result<void> outcome, Instant now) {
     const auto name = Name::of(staged.value());
     const auto path = store_.staging / stored_name(name, store_);
     if (outcome && options_.on_stored) outcome = options_.on_stored(name);
     if (!outcome) {
+        if (outcome.error().code == ErrorKind::kInUse) {
+            outcome.error().code = ErrorKind::kIo;
+            if (abandon(name.kind, now) && files_.remove(path)) outcome.error().where += ". A new file takes its place";
+        }
         if (!files_.open_to_read(path)) staged.reset();  // the file was removed: write a new one
         return outcome;
     }
+    collisions_.erase(name.kind);
     outcome = advance_position(staged.value(), now);
     if (!outcome && name.kind == Kind::kBase && !store_.in_place) return outcome;  // a restart must still find it
     staged.reset();
     if (!store_.in_place) (void)files_.remove(path);  // the command may have moved it
     return outcome;
+}
+
+/// Whether to give up a file whose name is taken. A store that spoils every object must not be filled with them.
+bool Archiver::abandon(Kind kind, Instant now) {
+    constexpr int kAttemptsMin = 3, kAtOnceMax = 3;
+    const auto interval = options_.bases.base_interval;
+    auto& [attempts, abandoned, abandoned_at] = collisions_[kind];
+    if (++attempts < kAttemptsMin || (abandoned >= kAtOnceMax && now - abandoned_at < interval)) return false;
+    attempts = 0;
+    abandoned_at = now;
+    if (++abandoned > 1) base_at_ = now - interval;  // a restore finds no log after two that it cannot read
+    return true;
 }
 
 Result<void> Archiver::advance_position(const Header& header, Instant now) {

@@ -5,7 +5,8 @@
 //   there on. After a crash the next log begins there, so two logs may overlap, but none is missing.
 // - Logs do not wait for a base: it is written in pieces, and its upload and the retention are jobs in the background.
 //   One job runs at a time, and no base is written meanwhile. The monotonic clock schedules bases.
-// - A file stays in the staging directory until it is stored, so that it is offered again after a crash or a stop.
+// - A file stays in the staging directory until it is stored, so that the same bytes are offered again after a crash or a
+//   stop. No object is replaced: if a fragment or an unreadable object has the file's name, a new file takes its place.
 // - If the server's log no longer has what follows the position, or the position is on another branch, the archive
 //   continues with a base.
 //
@@ -20,6 +21,7 @@
 
 #include <functional>
 #include <future>
+#include <map>
 
 namespace zabd::backup {
 
@@ -58,6 +60,13 @@ private:
         NewFile file;
     };
 
+    /// Of one kind of file, since one was stored.
+    struct Collisions {
+        int attempts = 0;  // with the staged file
+        int abandoned = 0;
+        Instant abandoned_at{};
+    };
+
     void find_staged();
     void resume_after_crash(const SourceState& present);
     [[nodiscard]] Result<void> check_unshared(const Lineage& drill) const;
@@ -73,6 +82,7 @@ private:
     Result<void> store_log(Instant now);
     [[nodiscard]] Result<void> put(const Name& name) const;
     Result<void> after_put(std::optional<Header>& staged, Result<void> outcome, Instant now);
+    [[nodiscard]] bool abandon(Kind kind, Instant now);
     Result<void> advance_position(const Header& header, Instant now);
     void begin_timeline(const std::string& why);
 
@@ -85,6 +95,7 @@ private:
     Zxid zxid_saved_;  // of the position on the disk, from which a restart continues
     std::optional<Header> staged_log_;
     std::optional<Header> staged_base_;
+    std::map<Kind, Collisions> collisions_;
     std::optional<SourceState> own_;  // the server's state when it last served clients
     std::optional<Writing> base_;
     std::optional<Instant> base_at_;  // when the last base was stored

@@ -50,9 +50,15 @@ public:
     [[nodiscard]] virtual const std::optional<Position>& position() const = 0;
 
     /// Whether continue_base() has work: a base, or the retention after it. archive_log() may make it true.
-    [[nodiscard]] virtual bool base_is_due() const { return false; }
+    [[nodiscard]] virtual bool base_is_due() const = 0;
     /// Does a short piece of that work, or waits shortly for it.
-    virtual Result<void> continue_base(Instant /*now*/, Pace) { return {}; }
+    virtual Result<void> continue_base(Instant now, Pace pace) = 0;
+
+protected:
+    static constexpr Millis kJobWaitMax{20};
+    /// No log overlaps with a base that a command sends within this time. That spares most commands that cannot run
+    /// twice at once.
+    static constexpr Millis kCommandAlone{5000};
 };
 
 }  // namespace zabd::backup

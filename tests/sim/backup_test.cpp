@@ -108,7 +108,7 @@ void check_state(const core::ImportedState& state, const Model& model) {
     }
 }
 
-/// Keeps its objects in /archive. Any call may fail, and a put may do so after it has taken effect.
+/// Keeps its objects in /archive, and replaces none. Any call may fail, and a put may do so after it has taken effect.
 class FlakyBucket final : public backup::Store {
 public:
     FlakyBucket(Disk& disk, std::function<bool()> fails)
@@ -120,7 +120,9 @@ public:
     Result<void> put(const std::string& name) override {
         ZABD_TRY(call());
         const auto bytes = ZABD_TRY(storage::read_file(disk_, traits().staging / name));
-        ZABD_TRY(storage::replace_file(disk_, objects_.address_of(name), bytes));
+        const auto path = objects_.address_of(name);
+        if (disk_.open_to_read(path) && disk_.content(path) != bytes) return failure(ErrorKind::kInUse, "other bytes");
+        ZABD_TRY(storage::replace_file(disk_, path, bytes));
         return call();
     }
     Result<std::unique_ptr<storage::Input>> get(const std::string& name, Part part) override {
@@ -323,6 +325,30 @@ TEST_CASE("logs are archived while a base is being written", "[backup]") {
     run.check_restore(archiver.position()->file.zxid);
 }
 
+TEST_CASE("fragments in a bucket do not stop the archive, and do not fill the bucket", "[backup]") {
+    ArchiveRun run(1);
+    run.faulty = false;
+    run.options.bases.base_interval = std::chrono::days(1);
+    const int spoiled = GENERATE(1, 2, 1000);
+    const auto kind = GENERATE(backup::Kind::kBase, backup::Kind::kLog);
+    int fragments = 0;
+    run.options.open_store = [&] {
+        for (const auto& text : run.disk.list("/outbox").value_or(std::vector<std::string>())) {
+            const auto name = backup::Name::parse_start(text);
+            if (!name || name->kind != kind || fragments == spoiled || run.disk.open_to_read("/archive/" + text))
+                continue;
+            run.disk.put("/archive/" + text, run.disk.content("/outbox/" + text).substr(0, 30));
+            ++fragments;
+        }
+        return std::make_unique<FlakyBucket>(run.disk, [] { return false; });
+    };
+    backup::Archiver archiver(run.disk, run.server, run.options, run.server.now());
+    for (int step = 0; step < 30; ++step) (void)run.step(archiver);
+    CHECK(fragments == std::min(spoiled, 4));
+    REQUIRE(run.step(archiver).has_value() == (fragments == spoiled));
+    if (fragments == spoiled) run.check_restore(run.server.zxid());
+}
+
 TEST_CASE("a base that disappears is replaced", "[backup]") {
     ArchiveRun run(1);
     run.faulty = false;
@@ -365,6 +391,7 @@ TEST_CASE("a command beside the directory gets every state, whatever happened to
                                            run.options.position_file, run.options.on_gap});
     run.options.on_stored = [&](const backup::Name& name) {
         if (run.random.per_mille(300)) (void)forwarder.archive_log({});
+        if (forwarder.base_is_due() && run.random.per_mille(100)) (void)forwarder.continue_base({}, {});
         return backup::Forwarder::enqueue(run.disk, "/queue", name);
     };
     run.archive_with_faults();
@@ -373,6 +400,8 @@ TEST_CASE("a command beside the directory gets every state, whatever happened to
     const auto report = backup::verify(copy).value();
     CHECK(report.problems == std::vector<std::string>{});
     CHECK(report.spans.back().last.zxid == run.promised);
+    while (forwarder.base_is_due()) REQUIRE((forwarder.continue_base({}, {}) && forwarder.archive_log({})));
+    CHECK(run.disk.list("/queue").value().empty());
 }
 
 TEST_CASE("a corrupt base is passed over, and retention keeps the one before it", "[backup]") {
