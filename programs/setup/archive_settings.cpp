@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "programs/setup/certificates.hpp"
+#include "programs/setup/store_access.hpp"
 #include "storage/backup/store/environment.hpp"
 #include "storage/backup/store/remote_address.hpp"
 
@@ -86,6 +87,22 @@ Result<std::string> store_environment(const Path& directory, const PropertiesTex
                         fmt::format("has another {} than {}. Remove that line", own->first, kArchivePasswordFile));
     ZABD_TRY(append_variable(text, RemoteAddress::kPassword, trimmed(password, "\r\n")));
     return text;
+}
+
+void try_bucket(const std::string& bucket, const Path& environment_file, std::ostream& out) {
+    constexpr int kSecondsMax = 15;
+    const auto variables = backup::variables_in(environment_file).value_or(backup::Variables());
+    // Without keys, the members use the roles of their machines, which only they can try.
+    const bool can_try = !bucket.contains("s3://") ||
+                         (variables.contains("AWS_ACCESS_KEY_ID") && variables.contains("AWS_SECRET_ACCESS_KEY"));
+    const auto action = can_try ? StoreTask::kProve : StoreTask::kCheckRclone;
+    if (const auto tried = perform_elsewhere({action, bucket, environment_file, kSecondsMax}); !tried) {
+        out << "warning: the bucket does not work from this machine: " << tried.error().where
+            << "\nzabd join refuses if it fails on a member too. To correct it, edit zoo.cfg or store.env, and run "
+               "zabd init\n";
+    } else if (can_try) {
+        out << "tested " << printable(bucket) << ": it can be written, read and listed\n";
+    }
 }
 
 }  // namespace zabd::setup

@@ -19,5 +19,7 @@ Result<void> check_archive(const std::string& place);
 Result<void> set_archive(const Path& directory, const std::string& place, std::ostream& out);
 /// The store.env of a bundle.
 Result<std::string> store_environment(const Path& directory, const PropertiesText& settings);
+/// With the store.env of a bundle. It only warns, and takes at most some seconds, because this may be no member.
+void try_bucket(const std::string& bucket, const Path& environment_file, std::ostream& out);
 
 }  // namespace zabd::setup

@@ -32,7 +32,7 @@ Result<Bundle> Bundle::read(const Path& directory) {
         return failure(ErrorKind::kBadConfig,
                        id_line.error().where +
                            ". Name this member's bundle: the directory that zabd init has named after its host");
-    Bundle bundle;
+    Bundle bundle{.source = directory};
     bundle.roster = ZABD_TRY(read_roster(directory));
     const auto id = wire::parse_server_number(trimmed(*id_line, " \t\r\n"));
     if (id && bundle.roster.removed().contains(*id))

@@ -22,6 +22,7 @@ struct Bundle {
     std::string zabctl{};
     std::string issued{};   // the certificates of all members and applications; none in a bundle of 0.6.0
     std::string written{};  // the time of its last change, as a line. A later one is greater
+    Path source{};          // the directory from which it was read
 
     /// Refuses an incomplete copy.
     static Result<Bundle> read(const Path& directory);

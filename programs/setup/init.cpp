@@ -52,7 +52,8 @@ public:
         ZABD_TRY(write_file(directory_ / kRosterFile, roster_.text()));
         ZABD_TRY(files_.write());
         ZABD_TRY(retire_removed());
-        out_ << report_;
+        out_ << report_ << std::flush;
+        if (!new_bucket_.empty()) try_bucket(new_bucket_, first_bundle() / kStoreFile, out_);
         for (const auto& line : advice_) out_ << line << '\n';
         return {};
     }
@@ -217,10 +218,20 @@ private:
         return bundle;
     }
 
+    [[nodiscard]] Path first_bundle() const { return directory_ / roster_.members().servers.begin()->second.host; }
+
+    [[nodiscard]] bool changes_bucket(const Bundle& next) const {
+        const auto former = PropertiesText::read(first_bundle() / kSettingsFile).value_or(PropertiesText());
+        return former.get("zabd.archive.store") != next.settings.get("zabd.archive.store") ||
+               read_optional(first_bundle() / kStoreFile) != next.store_environment;
+    }
+
     Result<void> add_members(const std::string& ca) {
         auto bundle = ZABD_TRY(common_bundle(ca));
         retire_secrets(bundle);
         bundle.roster = roster_;
+        if (!options_.archive.empty() || changes_bucket(bundle))
+            new_bucket_ = bundle.settings.get("zabd.archive.store");
         for (const auto& [id, server] : roster_.members().servers) {
             const Path place = server.host;
             bundle.id = id;
@@ -267,6 +278,7 @@ private:
     Roster roster_;
     std::map<std::string, Certificates::KeyStore> key_stores_;  // by holder
     DerivedFiles files_;
+    std::string new_bucket_;  // empty unless it or its credentials are new
     std::string report_;
     std::vector<std::string> advice_;  // printed last
 };

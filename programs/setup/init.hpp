@@ -6,7 +6,7 @@
 //   DIR/HOST/, DIR/CLIENT/   the bundles. Each run rewrites them (derived_files.hpp), except for their private keys. That
 //                            of a removed member gets only the roster, so that it joins no more
 //
-// Effects   only in that directory. A run may be killed and repeated.
+// Effects   only in that directory, and a test of a new bucket. A run may be killed and repeated.
 #pragma once
 
 #include "programs/setup/certificates.hpp"

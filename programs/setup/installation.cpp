@@ -5,8 +5,8 @@
 #include "programs/setup/programs.hpp"
 #include "programs/setup/rotation.hpp"
 #include "programs/setup/secrets.hpp"
+#include "programs/setup/store_access.hpp"
 #include "programs/setup/templates.hpp"
-#include "storage/backup/store/open.hpp"
 #include "storage/backup/store/remote_address.hpp"
 #include "storage/disk/file.hpp"
 
@@ -21,6 +21,8 @@ namespace zabd::setup {
 namespace {
 
 Path installed(const char* name) { return Path(kConfigDirectory) / name; }
+
+Path draft_of(const Path& file) { return file.string() + ".new"; }
 
 std::unexpected<Error> occupied(const std::string& finding) {
     return failure(ErrorKind::kBadConfig,
@@ -80,6 +82,7 @@ Result<Installation> Installation::inspect(const Bundle& bundle, std::ostream& o
     ZABD_TRY(installation.choose_credentials());
     ZABD_TRY(installation.check_change_of_ca());
     ZABD_TRY(installation.check_crl());
+    ZABD_TRY(installation.check_archive_password());
     return installation;
 }
 
@@ -189,6 +192,47 @@ Result<void> Installation::check_crl() const {
     return {};
 }
 
+Result<void> Installation::check_archive_password() const {
+    const auto file = installed(kStoreFile);
+    if (!following_.contains(kStoreFile) || !former_ || read_optional(file) == "") return {};
+    auto present = ZABD_TRY(backup::variables_in(file));
+    auto offered = ZABD_TRY(backup::variables_in(bundle_->source / kStoreFile));
+    const auto* password = backup::RemoteAddress::kPassword;
+    if (!present.contains(password) || present[password] == offered[password]) return {};
+    return failure(ErrorKind::kBadConfig,
+                   fmt::format("the bundle has another {} than {}, and the backups need that one. Put it back into "
+                               "archive-password, and run zabd init",
+                               password, file.string()));
+}
+
+/// A bucket that is down holds up no other change, such as a renewal.
+Result<void> Installation::prove_bucket() const {
+    constexpr auto kBucketKey = "zabd.archive.store", kEnvironmentKey = "zabd.archive.environmentFile";
+    StoreTask task{StoreTask::kProve, settings_.get(kBucketKey), settings_.get(kEnvironmentKey)};
+    const auto present = PropertiesText::read(installed(kSettingsFile)).value_or(PropertiesText());
+    const bool has_new_credentials = following_.contains(kStoreFile) && task.environment_file == installed(kStoreFile);
+    const bool is_known = former_ && !has_new_credentials && present.get(kBucketKey) == task.place &&
+                          present.get(kEnvironmentKey) == task.environment_file;
+    if (task.place.empty() || is_known) return {};
+
+    const auto owner = ZABD_TRY(service_user());
+    const auto draft = draft_of(installed(kStoreFile));
+    if (has_new_credentials) {
+        ZABD_TRY(make_directory(kConfigDirectory, kPublic));
+        ZABD_TRY(write_file(draft, bundle_->store_environment, owner.may_read()));
+        task.environment_file = draft;
+    }
+    *out_ << "testing " << printable(task.place) << " as the user zabd\n";
+    const auto proved = perform_as_service(task);
+    ::unlink(draft.c_str());
+    if (proved) return {};
+    return failure(
+        ErrorKind::kIo,
+        "the bucket does not work for the user zabd with store.env, so nothing was installed: " + proved.error().where +
+            "\n- Correct zoo.cfg or store.env in the directory of zabd init, run that command, and join with "
+            "the new bundle.\n- If the store is down, join again later, or add --skip-bucket-test");
+}
+
 std::string Installation::replaced_super_login() const {
     const auto login = former_ ? super_login_in(former_->zabctl) : "";
     return login == super_login_in(bundle_->zabctl) ? "" : login;
@@ -213,7 +257,6 @@ Result<bool> Installation::install() {
     if (has_standalone_) ZABD_TRY(retire_standalone());
     ZABD_TRY(make_directory(kConfigDirectory, kPublic));
     ZABD_TRY(install_credentials());
-    ZABD_TRY(install_store_environment());
     ZABD_TRY(link_zabctl_for_root(*out_));
     ZABD_TRY(update(layout().root() / kIdFile, bundle_->id_line(), owner_.may_write()));
     const bool has_new_settings = ZABD_TRY(install_settings());
@@ -236,6 +279,8 @@ Result<void> Installation::retire_standalone() const {
 
 Result<void> Installation::install_credentials() const {
     if (following_.contains(kCaFile)) ZABD_TRY(update(installed(kCaFile), bundle_->ca, owner_.may_read()));
+    if (following_.contains(kStoreFile))
+        ZABD_TRY(update(installed(kStoreFile), bundle_->store_environment, owner_.may_read()));
     if (following_.contains(kTokenFile)) ZABD_TRY(install_token());
     if (following_.contains(kServerKeyFile))
         ZABD_TRY(update(installed(kServerKeyFile), bundle_->key_store, owner_.may_read()));
@@ -261,55 +306,26 @@ Result<void> Installation::install_token() const {
     return update(file, bundle_->token, access);
 }
 
-Result<void> Installation::install_store_environment() const {
-    const auto file = installed(kStoreFile);
-    if (!following_.contains(kStoreFile)) return {};
-    if (!former_ || read_optional(file) == "") return update(file, bundle_->store_environment, owner_.may_read());
-    return update_checked(file, bundle_->store_environment, &Installation::check_store_environment);
-}
-
-/// Credentials replace others only if they reach the bucket, and have the same password for its encryption.
-Result<void> Installation::check_store_environment(const Path& draft) const {
-    const auto file = installed(kStoreFile);
-    auto present = ZABD_TRY(backup::variables_in(file));
-    auto offered = ZABD_TRY(backup::variables_in(draft));
-    const auto* password = backup::RemoteAddress::kPassword;
-    if (present.contains(password) && present[password] != offered[password])
-        return failure(ErrorKind::kBadConfig,
-                       fmt::format("the bundle has another {} than {}, and the backups need that one. Put it back into "
-                                   "archive-password, and run zabd init",
-                                   password, file.string()));
-    if (const auto bucket = settings_.get("zabd.archive.store"); !bucket.empty())
-        if (const auto names = backup::open_store(bucket, {.environment_file = draft})->list(); !names)
-            return failure(ErrorKind::kIo,
-                           "the bundle's store.env does not work, so the installed one stays: " + names.error().where);
-    return {};
-}
-
 Result<bool> Installation::install_settings() const {
     const auto file = installed(kSettingsFile);
     const auto present = PropertiesText::read(file).value_or(PropertiesText());
     if (present.text() == settings_.text()) return false;
-    ZABD_TRY(update_checked(file, settings_.text(), &Installation::check_settings));
+    ZABD_TRY(replace_settings());
     // The ensemble has told a running server of the new password.
     return replaced_super_login().empty() ||
            present.with_super_digest(settings_.get(kSuperDigestKey)) != settings_.text();
 }
 
-Result<void> Installation::check_settings(const Path& draft) const {
-    const auto warnings = ZABD_TRY(check_as_service(draft));
-    if (!warnings.empty()) *out_ << warnings << '\n';
-    return {};
-}
-
 /// Only a text that passes the check gets the file's name, so a running member can always restart.
-Result<void> Installation::update_checked(const Path& file, const std::string& text, Check check) const {
-    const Path draft = file.string() + ".new";
-    ZABD_TRY(write_file(draft, text, owner_.may_read()));
-    if (auto checked = (this->*check)(draft); !checked) {
+Result<void> Installation::replace_settings() const {
+    const auto file = installed(kSettingsFile), draft = draft_of(file);
+    ZABD_TRY(write_file(draft, settings_.text(), owner_.may_read()));
+    const auto warnings = check_as_service(draft);
+    if (!warnings) {
         ::unlink(draft.c_str());
-        return checked;
+        return std::unexpected(warnings.error());
     }
+    if (!warnings->empty()) *out_ << *warnings << '\n';
     ZABD_TRY(move_entry(draft, file));
     *out_ << "wrote " << file.string() << '\n';
     return {};

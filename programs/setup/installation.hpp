@@ -29,6 +29,10 @@ public:
     /// "super:PASSWORD" of the last bundle, if this one has another. Otherwise empty.
     [[nodiscard]] std::string replaced_super_login() const;
 
+    /// Writes, reads and lists as the server will, if the bucket or its credentials are new on this machine. It changes
+    /// nothing, except that it creates the service's user.
+    Result<void> prove_bucket() const;
+
     /// Returns whether a running server needs a restart.
     Result<bool> install();
 
@@ -42,8 +46,6 @@ public:
     Result<void> allow_founding();
 
 private:
-    using Check = Result<void> (Installation::*)(const Path& draft) const;
-
     Installation(const Bundle& bundle, std::ostream& out) : bundle_(&bundle), out_(&out), settings_(bundle.settings) {}
 
     Result<void> choose_settings();
@@ -53,15 +55,13 @@ private:
                         const std::string& offered);
     Result<void> check_change_of_ca() const;
     Result<void> check_crl() const;
+    Result<void> check_archive_password() const;
     Result<void> check_unused() const;
     Result<void> retire_standalone() const;
     Result<void> install_credentials() const;
     Result<void> install_token() const;
-    Result<void> install_store_environment() const;
-    Result<void> check_store_environment(const Path& draft) const;
     Result<bool> install_settings() const;
-    Result<void> check_settings(const Path& draft) const;
-    Result<void> update_checked(const Path& file, const std::string& text, Check check) const;
+    Result<void> replace_settings() const;
     Result<void> update(const Path& file, const std::string& text, const Access& access) const;
 
     const Bundle* bundle_;

@@ -10,9 +10,8 @@
 #include "programs/setup/ensemble_admin.hpp"
 #include "programs/setup/installation.hpp"
 #include "programs/setup/rotation.hpp"
+#include "programs/setup/store_access.hpp"
 #include "server/system/role_query.hpp"
-#include "storage/backup/listing.hpp"
-#include "storage/backup/store/open.hpp"
 #include "storage/hard_state.hpp"
 
 #include <fmt/format.h>
@@ -51,8 +50,8 @@ Result<void> check_own_host(const Bundle& bundle, const PropertiesText& settings
 Result<bool> is_archive_empty(const config::BackupConfig& config) {
     for (const auto& place : {config.archive_directory.string(), config.archive_store}) {
         if (place.empty()) continue;
-        auto names = ZABD_TRY(backup::open_store(place, {.environment_file = config.archive_environment_file})->list());
-        if (!backup::Listing::of(std::move(names)).files.empty()) return false;
+        const auto file = ZABD_TRY(perform_as_service({StoreTask::kFindFiles, place, config.archive_environment_file}));
+        if (!file.empty()) return false;
     }
     return true;
 }
@@ -248,9 +247,9 @@ private:
 
 }  // namespace
 
-Result<void> join(const Path& bundle_directory, std::ostream& out) {
+Result<void> join(const JoinOptions& options, std::ostream& out) {
     if (::geteuid() != 0) return failure(ErrorKind::kBadConfig, "zabd join installs a service, so run it as root");
-    const auto bundle = ZABD_TRY(Bundle::read(bundle_directory));
+    const auto bundle = ZABD_TRY(Bundle::read(options.bundle));
     if (is_present("/run/systemd/system") != true)
         return failure(ErrorKind::kBadConfig,
                        "zabd join needs systemd. For other systems, see docs/production.md#the-files");
@@ -259,6 +258,7 @@ Result<void> join(const Path& bundle_directory, std::ostream& out) {
 
     auto installation = ZABD_TRY(Installation::inspect(bundle, out));
     ZABD_TRY(check_own_host(bundle, installation.settings()));
+    if (!options.skips_bucket_test) ZABD_TRY(installation.prove_bucket());
     if (const auto login = installation.replaced_super_login();
         !login.empty() && !service_process().empty() && has_history(installation.layout()))
         ZABD_TRY(introduce_super_password(bundle, installation.settings().members(), login));

@@ -9,7 +9,12 @@
 
 namespace zabd::setup {
 
+struct JoinOptions {
+    Path bundle = kInstalledBundle;
+    bool skips_bucket_test = false;
+};
+
 /// Also succeeds if the server waits for a quorum.
-Result<void> join(const Path& bundle_directory, std::ostream& out);
+Result<void> join(const JoinOptions& options, std::ostream& out);
 
 }  // namespace zabd::setup

@@ -11,7 +11,7 @@
 namespace zabd::setup {
 
 Result<Finished> run_program(const Words& words, backup::Variables variables) {
-    variables["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    variables.try_emplace("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
     Words arguments{"/usr/bin/env"};  // it searches that PATH, and not ours
     arguments.insert(arguments.end(), words.begin(), words.end());
     const auto program = ZABD_TRY(backup::ChildProgram::start(

@@ -48,18 +48,6 @@ Result<std::string> mount_point_of(Path path) {
     return output_line({"findmnt", "--noheadings", "--output=TARGET", "--target", path});
 }
 
-Result<ServiceUser> service_user() {
-    if (::getpwnam(kServiceName) == nullptr) {
-        Words words{"useradd", "--system", "--user-group", "--home-dir", kDataDirectory, "--shell=/usr/sbin/nologin"};
-        if (::getpwuid(kPreferredUid) == nullptr) words.push_back(fmt::format("--uid={}", kPreferredUid));
-        words.emplace_back(kServiceName);
-        ZABD_TRY(run_checked(words));
-    }
-    const auto* entry = ::getpwnam(kServiceName);
-    if (entry == nullptr) return failure(ErrorKind::kIo, "useradd has not created the user zabd");
-    return ServiceUser{entry->pw_uid, entry->pw_gid};
-}
-
 /// Also hands over a directory that root has prepared: an empty one, or a new file system.
 Result<void> provide_directory(const Path& directory, const ServiceUser& owner) {
     ZABD_TRY(make_directory(directory, owner.may_write()));
@@ -158,15 +146,32 @@ Result<void> check_service(const PropertiesText& settings) {
     return {};
 }
 
+Result<ServiceUser> service_user() {
+    if (::getpwnam(kServiceName) == nullptr) {
+        Words words{"useradd", "--system", "--user-group", "--home-dir", kDataDirectory, "--shell=/usr/sbin/nologin"};
+        if (::getpwuid(kPreferredUid) == nullptr) words.push_back(fmt::format("--uid={}", kPreferredUid));
+        words.emplace_back(kServiceName);
+        ZABD_TRY(run_checked(words));
+    }
+    const auto* entry = ::getpwnam(kServiceName);
+    if (entry == nullptr) return failure(ErrorKind::kIo, "useradd has not created the user zabd");
+    return ServiceUser{entry->pw_uid, entry->pw_gid};
+}
+
 Result<ServiceUser> prepare_service(const PropertiesText& settings) {
     const auto owner = ZABD_TRY(service_user());
     for (const auto& [key, directory] : directories_in(settings)) ZABD_TRY(provide_directory(directory, owner));
     return owner;
 }
 
+Words as_service(Words command) {
+    command.insert(command.begin(), {"runuser", "-u", kServiceName, "--"});
+    return command;
+}
+
 Result<std::string> check_as_service(const Path& settings_file) {
-    auto finished = ZABD_TRY(run_checked(
-        {"runuser", "-u", kServiceName, "--", own_program("zabd"), "--check", "--log-level=warn", settings_file}));
+    auto finished =
+        ZABD_TRY(run_checked(as_service({own_program("zabd"), "--check", "--log-level=warn", settings_file})));
     return std::move(finished.messages);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "programs/setup/files.hpp"
+#include "programs/setup/programs.hpp"
 #include "programs/setup/properties_text.hpp"
 
 #include <string>
@@ -20,8 +21,12 @@ struct ServiceUser {
 /// Refuses if the service could not use this program, or the directories in `settings`. Where the package is installed,
 /// only its program may run as the service. Changes nothing.
 Result<void> check_service(const PropertiesText& settings);
+/// Creates it unless it exists.
+Result<ServiceUser> service_user();
 /// Creates the user and those directories, unless they exist.
 Result<ServiceUser> prepare_service(const PropertiesText& settings);
+/// Makes a command run with the service's user, groups and home.
+[[nodiscard]] Words as_service(Words command);
 /// `zabd --check` as the service's user. Returns the warnings.
 Result<std::string> check_as_service(const Path& settings_file);
 /// Without the package, this also puts a unit and links to the programs into /usr/local; with it, it removes them.

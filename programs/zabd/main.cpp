@@ -13,6 +13,8 @@
 #include "server/system/server_log.hpp"
 #include "server/system/version.hpp"
 
+#include <unistd.h>
+
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -66,7 +68,7 @@ void warn(const std::vector<std::string>& warnings) {
 int print_check(const config::Config& config) {
     const auto watch = server::HangWatch::of_command();
     warn(config.warnings);
-    warn(config::archive_warnings(config));
+    warn(check_archive(config));
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto running = server::ask_ports(config.data_dir);
     if (!running.empty()) server::log_info("a server runs in this data directory, so this checks its restart");
@@ -106,6 +108,8 @@ int run(int argument_count, const char* const* arguments, BackgroundCleanup& cle
         std::fputs(command->answer.c_str(), stdout);
         return kExitNormal;
     }
+    if (command->subcommand && ::getpid() == 1)  // the first process of a container ignores what it does not handle
+        for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int number) { std::_Exit(128 + number); });
     if (command->subcommand) return command->subcommand();
     if (const auto* import = std::get_if<server::ImportOptions>(&command->conversion))
         return print_report(server::import_zookeeper(*import));

@@ -3,6 +3,7 @@
 #include "programs/setup/certificates.hpp"
 #include "programs/setup/init.hpp"
 #include "programs/setup/join.hpp"
+#include "programs/setup/store_access.hpp"
 #include "programs/zabd/command_line.hpp"
 #include "programs/zabd/subcommand.hpp"
 
@@ -64,12 +65,34 @@ struct InitCommand {
 };
 
 struct JoinCommand {
-    setup::Path bundle = setup::kInstalledBundle;
+    setup::JoinOptions options;
 
     void declare(CLI::App& app) {
-        add_word(app, "bundle", "DIR", bundle, "This member's bundle from zabd init (default: the installed one)");
+        add_word(app, "bundle", "DIR", options.bundle,
+                 "This member's bundle from zabd init (default: the installed one)");
+        app.add_flag("--skip-bucket-test", options.skips_bucket_test, "Install the bundle although its bucket is down");
     }
-    [[nodiscard]] int run() const { return conclude(setup::join(bundle, std::cout << std::unitbuf)); }
+    [[nodiscard]] int run() const { return conclude(setup::join(options, std::cout << std::unitbuf)); }
+};
+
+/// Only for init and join, which read its standard output.
+struct StoreCommand {
+    setup::StoreTask task;
+
+    void declare(CLI::App& app) {
+        using setup::StoreTask;
+        app.add_option("action", task.action)
+            ->required()
+            ->check(CLI::IsMember({StoreTask::kCheckRclone, StoreTask::kProve, StoreTask::kFindFiles}));
+        app.add_option("place", task.place)->required();
+        app.add_option("--environment-file", task.environment_file);
+        app.add_option("--seconds", task.seconds_max);
+    }
+    [[nodiscard]] int run() const {
+        const auto answer = setup::perform(task);
+        std::cout << (answer ? *answer : answer.error().where);
+        return answer ? kExitNormal : kExitUnexpected;
+    }
 };
 
 struct CertificatesCommand {
@@ -95,6 +118,7 @@ void declare_setup_commands(CLI::App& app, std::function<int()>& chosen) {
     declare_subcommand<CertificatesCommand>(
         app.add_subcommand("certificates", "Create only a CA and certificates, for a configuration of your own"),
         chosen);
+    declare_subcommand<StoreCommand>(app.add_subcommand(setup::kStoreCommand)->group(""), chosen);
     // With two versions unpacked, /opt/zabd-*/bin/zabd is the older program, and the newer one its argument.
     app.get_subcommand("join")->preparse_callback([&app](std::size_t) {
         if (const auto* stray = app.get_option("zoo.cfg"); !stray->empty())

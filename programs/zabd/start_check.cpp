@@ -12,6 +12,7 @@
 #include "server/convert/in_place_migration.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/system/role_query.hpp"
+#include "storage/backup/store/open.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/format_file.hpp"
 #include "storage/hard_state.hpp"
@@ -119,6 +120,15 @@ Result<void> check_mounts(const config::Config& config) {
     if (!mounted)
         mounted.error().where += " Nothing was changed. If the disk is lost, start a member empty, or use zabd recover";
     return mounted;
+}
+
+std::vector<std::string> check_archive(const config::Config& config) {
+    const auto& keys = config.backup;
+    auto warnings = config::archive_warnings(config);
+    if (keys.archive_store.empty() || !warnings.empty()) return warnings;  // the environment file may hang
+    const auto usable = backup::check_rclone(keys.archive_store, {.environment_file = keys.archive_environment_file});
+    if (!usable) warnings.push_back("this server could not archive: " + usable.error().where);
+    return warnings;
 }
 
 bool client_port_is_used(const config::Config& config) {

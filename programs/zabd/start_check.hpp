@@ -32,6 +32,8 @@ Result<std::vector<config::PortProblem>> check_ports(const config::Config& confi
 /// Call it before the other checks. An error means exit code 1, so that a service manager retries. A wait in this
 /// process might never end: a container need not see later mounts.
 Result<void> check_mounts(const config::Config& config);
+/// Warnings, because the server starts without its archive. It sends no request to a bucket.
+[[nodiscard]] std::vector<std::string> check_archive(const config::Config& config);
 [[nodiscard]] bool client_port_is_used(const config::Config& config);
 
 /// What a start would understand: the ports, the directories, the id and the members.

@@ -13,7 +13,7 @@ from containers import BRIDGE
 from debian_tree import CommandFailed, package, tarball
 from manual import block
 from production import CONFIGURATION, DATA, as_app, check_service, host, lasting_session
-from s3_server import KEY, SECRET
+from s3_server import EXPIRED_TOKEN, KEY, SECRET
 
 pytestmark = [pytest.mark.long, pytest.mark.production]
 
@@ -115,6 +115,20 @@ def test_the_life_of_an_ensemble(tmp_path, download):
         restore_on_new_machines(site)
         check_service(site)
         print(f"renewed, replaced and restored after {time.monotonic() - began:.0f} s")
+
+
+def test_a_first_join_proves_the_bucket_without_roots_credentials(tmp_path):
+    with (production.site(tmp_path, package("zabd")) as site, Bucket(tmp_path / "bucket", host=BRIDGE) as bucket):
+        member, join = site[1], f"zabd join {host(1)}"
+        endpoint = "AWS_ENDPOINT_URL=" + bucket.variables["AWS_ENDPOINT_URL"]
+        site.write_bundles({"your-key": KEY, "your-secret": "typo", "AWS_REGION=eu-west-1": endpoint})
+        member.type("apt-get install ./zabd_*.deb")
+        roots = f"RCLONE_S3_ACCESS_KEY_ID={KEY} RCLONE_S3_SECRET_ACCESS_KEY={SECRET}"      # these would take precedence
+        refused(member, f"{roots} {join}", "(?s)nothing was installed.*SignatureDoesNotMatch")
+        site.type(f"sed -i s/typo/{SECRET}/ zabd-ensemble/store.env; zabd init     # prints: tested crypt+s3")
+        copy_bundle(site, member)
+        assert "waits for the other" in member.type(f"AWS_SESSION_TOKEN={EXPIRED_TOKEN} {join}")
+        assert bucket.names() == []
 
 
 @pytest.fixture
