@@ -126,6 +126,9 @@ foreach(part RANGE 1 5)     # as a whole, each would take too long for one part 
     zabd_e2e_test(ensemble_nemesis-long-${part} test_ensemble_nemesis.py e2e-long 7200 --rounds 60)
     zabd_e2e_test(mixed_random-long-${part} test_mixed_random.py e2e-long 7200 --rounds 20)
 endforeach()
+foreach(part RANGE 1 9)
+    zabd_e2e_test(bucket_sweeps-long-${part} test_bucket_sweeps.py e2e-long 7200 --stride 1 --part ${part}/9)
+endforeach()
 
 # Beside ZooKeeper 3.9: the most telling tests, and the others in a long stage of their own.
 zabd_e2e_test(differential-3.9 test_differential.py zookeeper 900 --zookeeper 3.9 --operations 5000)

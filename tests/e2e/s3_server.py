@@ -136,6 +136,7 @@ class S3Server:
     def __init__(self, root: pathlib.Path, host: str, port: int, rules: Rule = Rule(0)) -> None:
         self.rules = rules
         self.cold: dict[str, str] = {}          # by key: GLACIER, DEEP_ARCHIVE, or INTELLIGENT_TIERING if archived
+        self.in_memory: dict[str, bytes] = {}   # by key: more objects, only to be read. Many files take minutes
         self.clock_ahead_seconds = 0
         self.fault: Callable[[Request], Fault | None] | None = None     # is called for one request at a time
         self.requests: list[Request] = []
@@ -288,6 +289,8 @@ class S3Server:
 
     def _object(self, key: str) -> tuple[bytes, float] | None:
         """Its content and its time."""
+        if key in self.in_memory:
+            return self.in_memory[key], 0
         try:
             with open(f"{self._root}/{key}", "rb", buffering=0) as file:
                 return file.read(), os.fstat(file.fileno()).st_mtime
@@ -320,8 +323,8 @@ class S3Server:
         prefix, delimiter = query.get("prefix", ""), query.get("delimiter")
         after = query.get("continuation-token") or query.get("start-after") or query.get("marker") or ""
         if not after or not self._keys:
-            self._keys = sorted(f"{folder}/{name}"[len(str(self._root)) + 1:]
-                                for folder, _, names in os.walk(self._root) for name in names)
+            files = (f"{folder}/{name}" for folder, _, names in os.walk(self._root) for name in names)
+            self._keys = sorted([*self.in_memory, *(file.removeprefix(f"{self._root}/") for file in files)])
 
         def encode(key: str) -> str:
             return urllib.parse.quote(key) if "encoding-type" in query else key
