@@ -67,7 +67,7 @@ trap stop_announcing_new EXIT
 if await_new_installation; then
     cd /restore || exit
     if [[ -n $FETCH ]]; then logged /bin/sh -ec "$FETCH"; fi
-    TMPDIR=/restore logged zabd restore --from "${BUCKET:-/restore}" --to /data --log-to "$ZOO_DATA_LOG_DIR" \
+    logged zabd restore --from "${BUCKET:-/restore}" --to /data --log-to "$ZOO_DATA_LOG_DIR" \
         ${AT:+--at "$AT"} ${ZXID:+--zxid "$ZXID"} ${HISTORY:+--history "$HISTORY"}
 else
     rm -rf {"$ZOO_DATA_LOG_DIR",/data}/{zabd,unfinished}
