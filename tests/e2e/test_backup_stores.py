@@ -3,8 +3,10 @@
 import gzip
 import os
 import re
+import select
 import shlex
 import shutil
+import signal
 import subprocess
 import time
 
@@ -14,8 +16,10 @@ import harness
 from admin import OPERATOR, admin_server
 from admin_ensemble import AdminEnsemble
 from backups import archiving, await_archived, create, restored_tree, run, zabctl, zabd
+from bucket import Bucket
 from every_kind import tree_of
 from idle_archive import write_idle_week
+from s3_server import EXPIRED_TOKEN, Fault
 from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -43,7 +47,9 @@ class Remote:
 
 
 @pytest.fixture
-def remote(tmp_path, monkeypatch):
+def remote(tmp_path, monkeypatch, request):
+    if "either_rclone" in request.fixturenames:
+        request.getfixturevalue("either_rclone")
     made = Remote(tmp_path)
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
     return made
@@ -61,13 +67,12 @@ def archived_server(tmp_path, *paths, **keys):
 # --- archived means that it is there ---
 
 @pytest.mark.parametrize("fault, error", (("exit 0", "is missing"),
-                                          ('echo x | $real rcat "${@: -1}"; exit', "differs from what was uploaded"),
                                           ('echo "$MY_SECRET http://h/?sig=hidden" >&2; exit 1', "*** http://h/?***")))
 def test_a_file_counts_only_once_it_was_read_back(tmp_path, remote, monkeypatch, fault, error):
     monkeypatch.setenv("MY_SECRET", "hidden")
     with admin_server(tmp_path / "server", remote.keys(logIntervalMs=3_600_000)) as server:
         zabctl(server, "archive", "now")
-        remote.when("*copyto*", fault)
+        remote.when("*copyto*|*moveto*", fault)
         create(server, "/precious")
         assert error in zabctl(server, "archive", "now", code=1).stderr and "hidden" not in server.log_text()
         server.kill()
@@ -76,6 +81,67 @@ def test_a_file_counts_only_once_it_was_read_back(tmp_path, remote, monkeypatch,
         zabctl(server, "archive", "now")
     assert "bases=1 " in zabd("verify", remote.address).stdout
     assert "/precious" in restored_tree(remote.address, tmp_path / "restored")
+
+
+def staged_log(server, remote):
+    """Returns its name and its bytes. The server has been killed before it could upload them."""
+    zabctl(server, "archive", "now")
+    remote.when("*copyto*", "exit 1")
+    create(server, "/precious", data=os.urandom(200_000))
+    zabctl(server, "archive", "now", code=1)
+    server.kill()
+    remote.when("*", ":")
+    file, = server.data_dir.glob("zabd/store-outbox/*.log.gz")
+    return file.name, file.read_bytes()
+
+
+def test_other_bytes_under_a_name_are_never_replaced(tmp_path, remote, either_rclone):
+    with admin_server(tmp_path / "server", remote.keys(logIntervalMs=3_600_000)) as server:
+        name, _ = staged_log(server, remote)
+        (remote.objects / name).write_text("somebody's")
+        server.start().await_in_log("differs from what was uploaded")
+    assert (remote.objects / name).read_text() == "somebody's"
+
+
+@pytest.mark.parametrize("encrypted, kept_bytes, write_once", ((False, 0, False), (False, 100_000, True),
+                                                               (True, 100, True), (True, 100_000, False)))
+def test_the_fragment_of_a_crash_blocks_nothing(tmp_path, remote, either_rclone, monkeypatch, encrypted, kept_bytes,
+                                                write_once):
+    monkeypatch.setenv("ZABD_CRYPT_PASSWORD", "a test password")
+    remote.address = "crypt+" * encrypted + remote.address
+    with admin_server(tmp_path / "server", remote.keys(logIntervalMs=3_600_000)) as server:
+        name, content = staged_log(server, remote)
+        if encrypted:
+            password = run("rclone", "obscure", "a test password").stdout.strip()
+            subprocess.run(["rclone", "rcat", "--config=", "--crypt-filename-encryption=off", ":crypt:whole",
+                            f"--crypt-password={password}", f"--crypt-remote={tmp_path}"], input=content, check=True)
+            content = (tmp_path / "whole.bin").read_bytes()
+        fragment = remote.objects / (name + ".bin" * encrypted)
+        fragment.write_bytes(content[:kept_bytes])
+        if write_once:
+            remote.when("*--no-check-dest*.gz|*moveto*|*delete*", "echo 'permission denied' >&2; exit 1")
+        server.start()
+        zabctl(server, "archive", "now")
+        create(server, "/later")
+        zabctl(server, "archive", "now")
+    assert (fragment.stat().st_size == kept_bytes) == write_once and "gap" not in server.log_text()
+    zabd("verify", remote.address)
+    assert {"/precious", "/later"} <= set(restored_tree(remote.address, tmp_path / "restored"))
+
+
+def test_an_upload_to_a_file_system_gets_its_name_at_the_end(tmp_path, remote, either_rclone):
+    (tmp_path / "store.env").touch()
+    with admin_server(tmp_path / "server", remote.keys(environmentFile=tmp_path / "store.env")) as server:
+        zabctl(server, "archive", "now")
+        (tmp_path / "store.env").write_text("RCLONE_BWLIMIT=10k\n")
+        create(server, "/large", data=os.urandom(900_000))
+        partial, = eventually(lambda: list(remote.objects.glob("*.partial")))
+        zabd("verify", remote.address)
+        server.kill()
+        (tmp_path / "store.env").write_text("")
+        server.start()
+        zabctl(server, "archive", "now")
+    assert not partial.exists() and "/large" in restored_tree(remote.address, tmp_path / "restored")
 
 
 @pytest.mark.parametrize("slow", ("*copyto*.base*", "*lsf*"), ids=("base", "retention"))
@@ -126,6 +192,91 @@ def test_a_pipeline_fails_with_its_first_program_and_the_directory_goes_on(tmp_p
         create(server.start(), "/third")
     assert ({file.stem: gzip.decompress(file.read_bytes()) for file in copy.iterdir()}
             == {file.name: file.read_bytes() for file in archive.iterdir()})
+
+
+# --- causes, and an end to every wait ---
+
+@pytest.mark.parametrize("variables, clock, bucket_name, words", (
+    ({"AWS_ACCESS_KEY_ID": "another-key"}, 0, "bucket", "InvalidAccessKeyId .*check AWS_ACCESS_KEY_ID"),
+    ({"AWS_SECRET_ACCESS_KEY": "another-secret"}, 0, "bucket", "SignatureDoesNotMatch .*check AWS_SECRET_ACCESS_KEY"),
+    ({"AWS_SESSION_TOKEN": EXPIRED_TOKEN}, 0, "bucket", "ExpiredToken .*Renew"),
+    ({}, 3600, "bucket", "RequestTimeTooSkewed .*clock is wrong"),
+    ({}, 0, "bukket", "NoSuchBucket .*Check the name")), ids=("key", "secret", "token", "clock", "bucket"))
+def test_a_failed_upload_names_the_reason_and_the_remedy(tmp_path, either_rclone, variables, clock, bucket_name, words):
+    with Bucket(tmp_path / "s3") as bucket, admin_server(tmp_path / "server") as server:
+        bucket.clock_ahead_seconds = clock
+        said = zabctl(server, "backup", f"s3://{bucket_name}/zk", code=1, **bucket.variables | variables).stderr
+    assert re.search(words.replace(" ", ":", 1), said) and not any(secret in said for secret in variables.values())
+
+
+def test_a_bucket_that_refuses_the_acl_gets_none(tmp_path, either_rclone):
+    with Bucket(tmp_path / "s3") as bucket, admin_server(tmp_path / "server") as server:
+        bucket.fault = lambda request: (
+            Fault("AccessDenied") if "owner" in request.headers.get("X-Amz-Acl", "") else None)
+        zabctl(server, "backup", bucket.address, **bucket.variables)
+        assert len(bucket.names()) == 1
+
+
+def test_a_backup_needs_no_permission_to_list(tmp_path, either_rclone):
+    def refuse(request):
+        absent = request.operation != "PUT" and request.name not in bucket.names()
+        return Fault("AccessDenied") if absent else None
+
+    with Bucket(tmp_path / "s3") as bucket, admin_server(tmp_path / "server") as server:
+        bucket.fault = refuse
+        zabctl(server, "backup", bucket.address, **bucket.variables)
+        assert len(bucket.names()) == 1
+
+
+def test_check_names_the_rclone_that_can_use_pod_identity(tmp_path, either_rclone):
+    bucket = Bucket(tmp_path / "s3")
+    bucket.write_credentials(AWS_ACCESS_KEY_ID="", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=str(tmp_path / "token"))
+    server = admin_server(tmp_path / "server", bucket.keys())
+    server.write_config()
+    said = zabd("--check", server.config_file).stderr
+    assert ("Install rclone 1.66 or later" in said) == (either_rclone == "debian")
+
+
+@pytest.mark.parametrize("encrypted", (False, True))
+def test_a_download_resumes_where_it_was_cut(tmp_path, either_rclone, encrypted):
+    with Bucket(tmp_path / "s3", encrypted) as bucket, admin_server(tmp_path / "server") as server:
+        create(server, "/large", data=os.urandom(900_000))
+        bucket.fault = lambda request: (       # each answer ends after its first half
+            Fault(after=True) if request.operation == "GET" and len(bucket.requests) < 9 else None)
+        zabctl(server, "backup", bucket.address, **bucket.variables)
+    assert [request.operation for request in bucket.requests].count("PUT") == 1
+    assert any(re.match("bytes=[1-9]", request.headers.get("Range", "")) for request in bucket.requests)
+
+
+@pytest.mark.full
+def test_a_transfer_ends_if_it_hangs_but_not_if_it_is_slow(tmp_path, remote, monkeypatch):
+    monkeypatch.setenv("RCLONE_TIMEOUT", "1s")
+    with admin_server(tmp_path / "server") as server:
+        create(server, "/large", data=os.urandom(900_000))
+        remote.when("*copyto*", "export RCLONE_BWLIMIT=50k")
+        zabctl(server, "backup", remote.address)
+    remote.when("*lsf*", "sleep 600")
+    assert "rclone made no progress for 11 s" in zabd("verify", remote.address, code=3).stderr
+
+
+@pytest.mark.parametrize("command", ("verify", "verify as PID 1", "at", "backup"))
+def test_sigterm_ends_a_command_and_leaves_nothing(tmp_path, remote, command):
+    server = archived_server(tmp_path, "/a", "/b")
+    shutil.copytree(tmp_path / "archive", remote.objects, dirs_exist_ok=True)
+    (tmp_path / "tmp").mkdir()
+    os.mkfifo(tmp_path / "held")
+    remote.when("*cat*|*copyto*", f"sleep 600 > {tmp_path}/held")
+    verify, ctl = [harness.zabd_binary(), "verify", remote.address], os.environ["ZABCTL_BINARY"]
+    words = {"verify": verify, "verify as PID 1": ["unshare", "--map-root-user", "--pid", "--fork", *verify],
+             "at": [ctl, "at", "0s", "ls", "/", "--archive", remote.address],
+             "backup": [ctl, "backup", remote.address, "--http", f"{harness.HOST}:{server.admin_port}"]}[command]
+    with server, subprocess.Popen(words, start_new_session=True,
+                                  env={**os.environ, "TMPDIR": tmp_path / "tmp", "ZABD_TOKEN": OPERATOR}) as process:
+        with open(tmp_path / "held") as held:
+            os.killpg(process.pid, signal.SIGTERM)
+            assert process.wait(20) != 0
+            assert select.select([held], [], [], 20)[0], "a child of rclone still runs"
+    assert not os.listdir(tmp_path / "tmp")
 
 
 # --- nothing is skipped in silence ---
@@ -256,12 +407,13 @@ def test_a_store_that_fails_during_a_restore_is_no_gap(tmp_path, remote):
     assert not list(server.data_dir.glob("*before-restore*"))
 
 
-def test_an_interrupted_download_leaves_no_file(tmp_path, remote):
-    archived_server(tmp_path, "/a", "/b", "/c")
+def test_a_file_that_vanishes_from_a_batch_shifts_no_other(tmp_path, remote, either_rclone):
+    archived_server(tmp_path, "/a", "/b", "/c", "/d")
     shutil.copytree(tmp_path / "archive", remote.objects, dirs_exist_ok=True)
-    remote.when("*copy*", "kill $PPID")
-    zabd("verify", remote.address, code=-15, TMPDIR=str(tmp_path))
-    assert not list(tmp_path.glob("zabd-*"))
+    middle = sorted(remote.objects.glob("*.log"))[1]
+    remote.when("*cat*", f"rm -f {shlex.quote(str(middle))}")
+    said = zabd("verify", remote.address, code=3).stdout
+    assert said.count("problem:") == 1 and "the file before it is missing" in said
 
 
 @pytest.mark.full
@@ -275,5 +427,5 @@ def test_of_a_week_only_the_needed_objects_are_fetched(tmp_path, remote):
     assert f"restored zxid={73 * 360:#x} " in said
     asked = (tmp_path / "asked").read_text()
     assert 360 <= asked.count(".log") < 3 * 360 + 30 and asked.count("--ask-password") < 3 * 29 + 15
-    target, last = re.findall(r"^(?!.*--count).* (\S+\.base)", asked, re.MULTILINE)
+    target, last = sorted(re.findall(r"^(?!.*--count).* (\S+\.base)", asked, re.MULTILINE))
     assert target < last == max(remote.objects.glob("*.base")).name        # which has the later revocations

@@ -12,47 +12,9 @@ namespace zabd::backup {
 namespace {
 
 struct Symptom {
-    LazyRE2 pattern;
+    RE2 pattern;
     Cause cause;
     const char* remedy;
-};
-
-/// The first that matches counts.
-const Symptom kSymptoms[] = {
-    {{"Object in GLACIER|InvalidObjectState|[Bb]lob in archive tier|BlobArchived"},
-     Cause::kCold,
-     "It is in cold storage: restore the object there first"},
-    {{"NoSuchBucket|InvalidBucketName|ContainerNotFound"}, Cause::kStore, "Check the name of the bucket, or create it"},
-    {{"NoSuchKey|object not found"}, Cause::kMissing, "It is missing"},
-    {{"directory not found"}, Cause::kMissing, "Check the name of the bucket, or create it"},
-    {{"InvalidAccessKeyId|InvalidSecurity"},
-     Cause::kStore,
-     "The store does not know this key: check AWS_ACCESS_KEY_ID"},
-    {{"SignatureDoesNotMatch"}, Cause::kStore, "The secret does not belong to the key: check AWS_SECRET_ACCESS_KEY"},
-    {{"ExpiredToken|InvalidToken|TokenRefreshRequired"},
-     Cause::kStore,
-     "Renew AWS_SESSION_TOKEN, or use a role or a key that does not expire"},
-    {{"RequestTimeTooSkewed"}, Cause::kStore, "This machine's clock is wrong: synchronize it"},
-    {{"NoCredentialProviders|failed to refresh cached credentials"},
-     Cause::kStore,
-     "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role"},
-    {{"AuthorizationHeaderMalformed|PermanentRedirect|BucketRegionError|IllegalLocationConstraint"},
-     Cause::kStore,
-     "Set AWS_REGION to the bucket's region"},
-    {{"didn't find section in config file"}, Cause::kSetup, "Set RCLONE_CONFIG to the file that defines this remote"},
-    {{"x509: "}, Cause::kStore, "Check the endpoint's name and this machine's clock, or set AWS_CA_BUNDLE to its CA"},
-    {{"no such host|connection refused|no route to host|network is unreachable|dial tcp"},
-     Cause::kStore,
-     "Check the network, AWS_ENDPOINT_URL and AWS_REGION"},
-    {{R"(kms:(?:Decrypt|GenerateDataKey)|KMS\.\w+Exception|Cloud KMS)"},
-     Cause::kForbidden,
-     "Enable the bucket's KMS key, and allow kms:GenerateDataKey and kms:Decrypt with it"},
-    {{"AccessControlListNotSupported|(?i:canned acl|legacy acl|x-amz-acl)"},
-     Cause::kForbidden,
-     "Set RCLONE_S3_ACL to an ACL that the bucket accepts"},
-    {{"AccessDenied|AllAccessDisabled|Forbidden|Error 403|permission denied"},
-     Cause::kForbidden,
-     "Allow these credentials to list the bucket, and to put, get and delete its objects"},
 };
 
 /// An entry begins with its time, and may have several lines.
@@ -85,8 +47,53 @@ Diagnosis diagnose_entry(const std::string& entry, bool encrypted) {
         "decrypted block|to be encrypted|not an encrypted file|truncated block header|(?:cat|output): unexpected EOF");
     if (encrypted && RE2::PartialMatch(entry, kCrypt))
         return {Cause::kUndecryptable, "cannot be decrypted: it is corrupt, or has another password"};
+    // The first that matches counts.
+    static const Symptom kSymptoms[] = {
+        {{"Object in GLACIER|InvalidObjectState|[Bb]lob in archive tier|BlobArchived"},
+         Cause::kCold,
+         "It is in cold storage: restore the object there first"},
+        {{"NoSuchBucket|InvalidBucketName|ContainerNotFound"},
+         Cause::kStore,
+         "Check the name of the bucket, or create it"},
+        {{"NoSuchKey|object not found"}, Cause::kMissing, "It is missing"},
+        {{"directory not found"}, Cause::kMissing, "Check the name of the bucket, or create it"},
+        {{"InvalidAccessKeyId|InvalidSecurity"},
+         Cause::kStore,
+         "The store does not know this key: check AWS_ACCESS_KEY_ID"},
+        {{"SignatureDoesNotMatch"},
+         Cause::kStore,
+         "The secret does not belong to the key: check AWS_SECRET_ACCESS_KEY"},
+        {{"ExpiredToken|InvalidToken|TokenRefreshRequired"},
+         Cause::kStore,
+         "Renew AWS_SESSION_TOKEN, or use a role or a key that does not expire"},
+        {{"RequestTimeTooSkewed"}, Cause::kStore, "This machine's clock is wrong: synchronize it"},
+        {{"NoCredentialProviders|failed to refresh cached credentials"},
+         Cause::kStore,
+         "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role"},
+        {{"AuthorizationHeaderMalformed|PermanentRedirect|BucketRegionError|IllegalLocationConstraint"},
+         Cause::kStore,
+         "Set AWS_REGION to the bucket's region"},
+        {{"didn't find section in config file"},
+         Cause::kSetup,
+         "Set RCLONE_CONFIG to the file that defines this remote"},
+        {{"x509: "},
+         Cause::kStore,
+         "Check the endpoint's name and this machine's clock, or set AWS_CA_BUNDLE to its CA"},
+        {{"no such host|connection refused|no route to host|network is unreachable|dial tcp"},
+         Cause::kStore,
+         "Check the network, AWS_ENDPOINT_URL and AWS_REGION"},
+        {{R"(kms:(?:Decrypt|GenerateDataKey)|KMS\.\w+Exception|Cloud KMS)"},
+         Cause::kForbidden,
+         "Enable the bucket's KMS key, and allow kms:GenerateDataKey and kms:Decrypt with it"},
+        {{"AccessControlListNotSupported|(?i:canned acl|legacy acl|x-amz-acl)"},
+         Cause::kForbidden,
+         "Set RCLONE_S3_ACL to an ACL that the bucket accepts"},
+        {{"AccessDenied|AllAccessDisabled|Forbidden|Error 403|permission denied"},
+         Cause::kForbidden,
+         "Allow these credentials to list the bucket, and to put, get and delete its objects"},
+    };
     for (const auto& [pattern, cause, remedy] : kSymptoms)
-        if (RE2::PartialMatch(entry, *pattern)) return {cause, entry_for_users(entry) + ". " + remedy};
+        if (RE2::PartialMatch(entry, pattern)) return {cause, entry_for_users(entry) + ". " + remedy};
     return {Cause::kUnknown, entry_for_users(entry)};
 }
 

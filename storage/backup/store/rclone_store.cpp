@@ -111,7 +111,7 @@ public:
         std::size_t bytes = 0;
         for (const auto& name : names) {
             const auto info = info_of(name);
-            if (!info || info->bytes >= kBatchBytes / 4 || fetched(name) != nullptr) continue;
+            if (!info || info->bytes >= kBatchBytes / 4) continue;
             bytes += info->bytes;
             if (bytes > kBatchBytes || batches_.back().size() == kBatchFiles) {
                 batches_.emplace_back();
@@ -124,7 +124,7 @@ public:
 
     [[nodiscard]] Obstacle obstacle_of(const std::string& name) const override {
         const auto found = causes_.find(name);
-        switch (found == causes_.end() ? Cause::kUnknown : found->second) {
+        switch (found == causes_.end() || !state_ ? Cause::kUnknown : found->second) {
             case Cause::kMissing: return Obstacle::kMissing;
             case Cause::kCold: return Obstacle::kCold;
             case Cause::kForbidden: return Obstacle::kForbidden;
@@ -173,11 +173,12 @@ private:
     Result<void> write(const Upload& what) {
         ZABD_TRY(check());
         const auto stored = upload(*rclone_, what);
+        if (!stored && (stored.error().cause == Cause::kCold || stored.error().cause == Cause::kForbidden))
+            return blame(what.name, stored.error());
         if (!stored) return std::unexpected(error_of(address_of(what.name), stored.error()));
         if (*stored) return {};
-        return failure(ErrorKind::kInUse, address_of(what.name) +
-                                              ": differs from what was uploaded, and zabd replaces no object. If no "
-                                              "other ensemble writes here, move that object away");
+        return failure(ErrorKind::kInUse,
+                       address_of(what.name) + ": differs from what was uploaded, and zabd replaces no object");
     }
 
     Diagnosed<std::string> erase(std::span<const std::string> names) {

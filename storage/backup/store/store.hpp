@@ -74,7 +74,7 @@ public:
     virtual void expect(std::span<const std::string> /*names*/) {}
     /// Whether another program may still be copying the file.
     [[nodiscard]] virtual bool was_just_written(const std::string& /*name*/) const { return false; }
-    /// After get() or its Input has failed for this name.
+    /// After get() or its Input has failed for this name, or put() could not read the object to compare it.
     [[nodiscard]] virtual Obstacle obstacle_of(const std::string& /*name*/) const { return Obstacle::kUnknown; }
     /// Fails for good once the whole store has failed. Then conclude nothing from files that could not be read.
     [[nodiscard]] virtual Result<void> check() const { return {}; }

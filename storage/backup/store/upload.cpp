@@ -77,6 +77,7 @@ public:
             }
         }
         if (stored == Stored::kFragment) stored = replace_fragment();
+        if (!stored && was_refused_) stored.error().cause = Cause::kStore;  // no object is in the way
         if (!stored) return std::unexpected(std::move(stored.error()));
         return *stored == Stored::kSame;
     }
@@ -93,11 +94,12 @@ private:
     }
 
     Diagnosed<Stored> attempt() {
-        was_absent_ = was_refused_ = false;
+        has_sent_ = was_absent_ = was_refused_ = false;
         if (quirks_.writes_in_place) {
             if (auto stored = compare(); stored != Stored::kNothing) return stored;
         }
         auto sent = send();
+        has_sent_ = true;
         if (!sent && sent.error().cause == Cause::kForbidden && what_.has_new_name) sent = copy(what_.name, kReplace);
         if (auto stored = compare(); stored != Stored::kNothing)
             return stored;  // also a failure may have had its effect
@@ -148,6 +150,7 @@ private:
         auto ours = what_.file.empty() ? storage::input_of(std::make_shared<std::string>(what_.bytes))
                                        : storage::open_input(storage::real_file_system(), what_.file);
         Download theirs(rclone_, what_.name);
+        bool has_content = false;
         for (std::string expected, found;;) {
             const auto local = ours ? (*ours)->read_up_to(Store::kHeadBytes, expected) : std::unexpected(ours.error());
             if (!local) return std::unexpected(Diagnosis{Cause::kUnknown, local.error().where});
@@ -155,6 +158,8 @@ private:
             if (!read && read.error().cause == Cause::kMissing) return Stored::kNothing;
             if (!read && read.error().cause != Cause::kUndecryptable) return std::unexpected(read.error());
             if (!expected.starts_with(found)) return Stored::kOther;
+            if (read && found.empty() && !has_sent_ && !has_content) return Stored::kNothing;  // or empty
+            has_content = true;
             if (!read || found != expected) return judge_beginning(read);
             if (found.empty()) return Stored::kSame;
         }
@@ -175,7 +180,8 @@ private:
     Upload what_;
     Quirks quirks_;
     std::uint64_t size_ = 0;
-    bool was_absent_ = false;  // these two describe the last attempt, if it has failed
+    bool has_sent_ = false;  // these three describe the last attempt
+    bool was_absent_ = false;
     bool was_refused_ = false;
 };
 

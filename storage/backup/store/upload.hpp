@@ -19,7 +19,7 @@ struct Upload {
     bool has_new_name = false;  // see StoreOptions
 };
 
-/// Returns false if the store has other bytes under the name.
+/// Returns false if the store has other bytes under the name. Cause::kCold and kForbidden are errors of reading.
 Diagnosed<bool> upload(Rclone& rclone, const Upload& what);
 
 /// Without ".gz". Readers of every release prefer that name, and know gzip by its first bytes.
