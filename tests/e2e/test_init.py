@@ -299,6 +299,7 @@ def test_a_killed_rotation_forgets_no_former_secret(home, tmp_path):
         if not (tmp_path / f"mark-{call}").exists():
             break
         init("--rotate")
-        for secret in (former["operator-token"].strip(), former["zabctl.conf"].partition("digest:")[2].strip()):
+        login = former["zabctl.conf"].partition("digest:")[2].strip()
+        for secret in (former["operator-token"].strip(), f"\n{login}"):     # see znode/super_password.hpp
             assert f"retired.{fingerprint(secret)}=" in files(home)["a/ensemble.conf"]
     assert call > 10
