@@ -204,20 +204,22 @@ Error HistoryChain::with_remedy(Error error, const Name& file, Zxid target) cons
 }
 
 Error HistoryChain::not_covered(const RecoveryTarget& target) const {
-    std::optional<Name> earlier, later, base;
+    const Name* earlier = nullptr;
+    const Name* later = nullptr;
+    const Name* base = nullptr;
     for (const auto& name : names_) {
         if (target.zxid ? name.zxid <= *target.zxid : name.time_ms <= target.time_ms) {
-            earlier = name;
-            if (name.kind == Kind::kBase) base = name;
+            earlier = &name;
+            if (name.kind == Kind::kBase) base = &name;
         } else if (!later && name.kind == Kind::kBase) {
-            later = name;
+            later = &name;
         }
     }
     auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place(), target.text(),
                             history_text(histories_.front()->id()));
     if (earlier && (!base || history_of(base->zxid) != history_of(earlier->zxid))) {
         text += ", because the base backup (*.base) that its logs continue is missing";
-        earlier.reset();
+        earlier = nullptr;
     }
     if (earlier) text += ". The last one before it is " + name_text(*earlier);
     if (later) text += ". The first one after it is " + name_text(*later);
