@@ -228,13 +228,16 @@ def test_a_backup_needs_no_permission_to_list(tmp_path, either_rclone):
         assert len(bucket.names()) == 1
 
 
-def test_check_names_the_rclone_that_can_use_pod_identity(tmp_path, either_rclone):
+@pytest.mark.parametrize("version, variables", (
+    ("1.66", {"AWS_ACCESS_KEY_ID": "", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": "token"}),
+    ("1.73", {"RCLONE_HEADER_UPLOAD": "If-None-Match: *"})), ids=("pod-identity", "conditional-writes"))
+def test_check_names_the_rclone_that_can_do_what_is_configured(tmp_path, either_rclone, version, variables):
     bucket = Bucket(tmp_path / "s3")
-    bucket.write_credentials(AWS_ACCESS_KEY_ID="", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=str(tmp_path / "token"))
+    bucket.write_credentials(**variables)
     server = admin_server(tmp_path / "server", bucket.keys())
     server.write_config()
     said = zabd("--check", server.config_file).stderr
-    assert ("Install rclone 1.66 or later" in said) == (either_rclone == "debian")
+    assert (f"Install rclone {version} or later" in said) == (either_rclone == "debian")
 
 
 @pytest.mark.parametrize("encrypted", (False, True))

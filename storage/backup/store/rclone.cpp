@@ -83,9 +83,9 @@ Result<Rclone> Rclone::open(const std::string& address, const StoreOptions& opti
     return rclone;
 }
 
-bool Rclone::has(const std::string& variable) const {
+std::string Rclone::value_of(const std::string& variable) const {
     const auto found = variables_.find(variable);
-    return found != variables_.end() && !found->second.empty();
+    return found != variables_.end() ? found->second : "";
 }
 
 Diagnosed<std::unique_ptr<Rclone::Run>> Rclone::start(RcloneCall call) {

@@ -45,7 +45,8 @@ public:
     [[nodiscard]] std::string remote() const { return encrypted() ? RemoteAddress::kEncrypted : address_.remote(); }
     [[nodiscard]] const RemoteAddress& address() const { return address_; }
     [[nodiscard]] bool encrypted() const { return address_.encrypted(); }
-    [[nodiscard]] bool has(const std::string& variable) const;
+    [[nodiscard]] std::string value_of(const std::string& variable) const;
+    [[nodiscard]] bool has(const std::string& variable) const { return !value_of(variable).empty(); }
     [[nodiscard]] bool is_stopping() const { return stopping_ != nullptr && *stopping_; }
 
     /// The result must not outlive this object.

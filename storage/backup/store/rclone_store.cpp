@@ -302,19 +302,24 @@ std::unique_ptr<Store> open_rclone_store(const std::string& address, const Store
 
 Result<void> check_rclone(const std::string& address, const StoreOptions& options) {
     constexpr int kPodIdentitySince = 66;  // its AWS SDK is the first that takes the agent's address and the token file
+    constexpr int kConditionalWritesSince = 73;
     auto rclone = ZABD_TRY(Rclone::open(address, options));
     const auto minor = rclone.minor_version();
     if (!minor) return std::unexpected(error_of(address, minor.error()));
+    if (!rclone.address().is_s3()) return {};
+    const auto too_old = [&](int since, std::string_view ability, std::string_view alternative) {
+        return failure(ErrorKind::kBadConfig, fmt::format("{}: rclone 1.{} cannot {}. Install rclone 1.{} or later{}",
+                                                          address, *minor, ability, since, alternative));
+    };
+    if (*minor < kConditionalWritesSince && lowered(rclone.value_of("RCLONE_HEADER_UPLOAD")).contains("if-none-match"))
+        return too_old(kConditionalWritesSince, "write with If-None-Match", "");
     const bool has_other = std::ranges::any_of(
         std::array{"AWS_ACCESS_KEY_ID", "RCLONE_S3_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_PROFILE"},
         [&](const char* variable) { return rclone.has(variable); });
-    if (*minor >= kPodIdentitySince || !rclone.address().is_s3() || has_other ||
-        !rclone.has("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"))
-        return {};
-    return failure(ErrorKind::kBadConfig,
-                   fmt::format("{}: rclone 1.{} cannot use EKS Pod Identity. Install rclone 1.{} or later, or set "
-                               "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-                               address, *minor, kPodIdentitySince));
+    if (*minor < kPodIdentitySince && rclone.has("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") && !has_other)
+        return too_old(kPodIdentitySince, "use EKS Pod Identity",
+                       ", or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    return {};
 }
 
 Result<void> prove_store(const std::string& address, const StoreOptions& options) {
