@@ -1,6 +1,7 @@
 """The continuous archive, and restoring any moment of it."""
 
 import concurrent.futures
+import functools
 import os
 import pathlib
 import random
@@ -213,9 +214,10 @@ def test_verify_misses_logs_and_freshness(tmp_path: pathlib.Path) -> None:
             return len({base.name.split("-")[1] for base in archive.glob("*.base")})  # by their zxids
 
         eventually(lambda: write_and_count_bases() >= 3)
-    zabd("verify", archive, "--fresher-than", "5m")
-    assert "is not fresh" in zabd("verify", archive, "--fresher-than", "0s", code=3).stdout
-    zabd("verify", archive, "--fresher-than", "5", code=2)
+    check = functools.partial(zabd, "verify", archive, "--fresher-than", XDG_CACHE_HOME=str(tmp_path))
+    check("5m")
+    assert "is not fresh" in check("0s", code=3).stdout
+    check("5", code=2)
     for log in archive.glob("*.log"):
         log.unlink()
     assert "a gap" in zabd("verify", archive, code=3).stdout

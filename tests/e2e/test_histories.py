@@ -1,5 +1,6 @@
 """Every history has an id, and neither members nor archives mix two of them up (hazard Z-52)."""
 
+import functools
 import os
 import re
 import shutil
@@ -43,8 +44,9 @@ def test_a_drill_with_productions_settings_takes_nothing_from_production(tmp_pat
 
     asked = zabd("restore", "--from", archive, "--to", tmp_path / "x", code=2).stderr
     assert "--history" in asked and f"history={drill} (restored from history={own}" in asked
-    assert "several histories" in zabd("verify", archive, "--fresher-than", "5m").stdout
-    zabd("verify", archive, "--fresher-than", "5m", "--history", own)
+    check = functools.partial(zabd, "verify", archive, "--fresher-than", "5m", XDG_CACHE_HOME=str(tmp_path))
+    assert "several histories" in check().stdout
+    check("--history", own)
     run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive, code=1)
     assert "friday" in run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive,
                            "--history", own).stdout
