@@ -131,8 +131,10 @@ def test_a_member_checks_whom_it_dials_even_if_it_asks_nobody_for_a_certificate(
     settings = {**stores(authority, "known"), **ONLY_TLS, "ssl.quorum.clientAuth": "none"}
     ensemble = Ensemble(tmp_path / "ensemble", config=settings)
     ensemble[1].write_config(**stores(Authority(tmp_path, "other"), "stranger"))
-    ensemble.launch_initialized(1, 2, 3)
     try:
+        ensemble.launch_initialized(1)
+        ensemble[1].await_in_log("listens on")      # a member that has a leader does not dial again
+        ensemble.launch_initialized(2, 3)
         ensemble[3].await_in_log("cannot reach server=1: .*TLS: the certificate .* is refused")
         ensemble.await_leader()
     finally:
