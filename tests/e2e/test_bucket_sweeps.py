@@ -52,7 +52,8 @@ class Nemesis:
         fault, lasts = WAYS[self._way]
         if self.seen[-1] == self._target or (lasts and self.hits):
             self.hits += 1
-            return fault
+            resumes = self.hits > 1 and request.operation == "GET" and fault.after
+            return Fault() if resumes else fault    # a download that gains bytes each time would never fail
         return None
 
 
