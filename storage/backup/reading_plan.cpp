@@ -18,8 +18,9 @@ namespace {
 struct VerifyRecord {
     std::vector<std::int64_t> read;
     std::vector<std::int64_t> passed_over;
+    std::int64_t end_ms = 0;
 
-    static void fields(auto& self, auto&& visit) { visit(self.read, self.passed_over); }
+    static void fields(auto& self, auto&& visit) { visit(self.read, self.passed_over, self.end_ms); }
 };
 
 std::int64_t record_key(const std::string& text) { return static_cast<std::int64_t>(std::hash<std::string>()(text)); }
@@ -36,6 +37,7 @@ ReadingPlan::ReadingPlan(const Catalog& catalog, const RecordPlace& place) {
                                                 info.written_ms.value_or(0), is_link ? last.zxid.value + 1 : 0));
         files_.emplace_hint(files_.end(), name, File{key, info.bytes, is_link ? name.time_ms - last.time_ms : 0});
         if (name.kind == Kind::kLog || !catalog.listing().has_log_to(name)) last = name;
+        end_ms_ = std::max(end_ms_, name.time_ms);
     }
     if (!place.directory.empty())
         path_ = place.directory / fmt::format("{:016x}", static_cast<std::uint64_t>(record_key(place.archive)));
@@ -55,6 +57,7 @@ bool ReadingPlan::load() {
             file.state = State::kPassedOver;
         knows_files = knows_files || file.state != State::kDue;
     }
+    if (knows_files && record->end_ms > end_ms_) lost_end_ms_ = record->end_ms;
     return knows_files;
 }
 
@@ -86,6 +89,7 @@ void ReadingPlan::save() {
         return;
     }
     VerifyRecord record;
+    record.end_ms = lost_end_ms_.value_or(end_ms_);
     for (const auto& file : files_ | std::views::values)
         if (file.state != State::kDue)
             (file.state == State::kRead ? record.read : record.passed_over).push_back(file.key);

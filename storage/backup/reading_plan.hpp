@@ -5,6 +5,7 @@
 //             that has vanished.
 //           - Without a record, a bounded sample is due: the newest files, and the logs after the longest pauses, where
 //             a file may be missing. The other files are passed over, also by later runs.
+//           - The record also has the time of the newest file, because no later file shows the loss of that one.
 //           - A record counts only if it knows a listed file, and can be written. Otherwise each run would read more
 //             than the last.
 // Errors    none. A record that is corrupt knows fewer files.
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace zabd::backup {
@@ -34,6 +36,8 @@ public:
     /// A file that stays due is also due in the next run.
     void set(const Name& name, State state) { files_.at(name).state = state; }
     void save();
+    /// Set while no file is as new as one that an earlier run has listed.
+    [[nodiscard]] std::optional<std::int64_t> lost_end_ms() const { return lost_end_ms_; }
     /// Empty if the record is kept.
     [[nodiscard]] const std::string& why_no_record() const { return why_no_record_; }
 
@@ -51,6 +55,8 @@ private:
 
     std::filesystem::path path_;
     std::map<Name, File> files_;
+    std::int64_t end_ms_ = 0;
+    std::optional<std::int64_t> lost_end_ms_;
     std::string why_no_record_;
 };
 

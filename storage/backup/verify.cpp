@@ -26,7 +26,8 @@ public:
     [[nodiscard]] const Catalog& catalog() const { return catalog_; }
     [[nodiscard]] bool is_full() const { return !plan_; }
     [[nodiscard]] bool is_due(const Name& name) const {
-        return !plan_ || plan_->state_of(name) == ReadingPlan::State::kDue || catalog_.unreadable().contains(name);
+        return !plan_ || plan_->state_of(name) == ReadingPlan::State::kDue || catalog_.unreadable().contains(name) ||
+               (catalog_.info_of(name).is_cold && is_needed(name));
     }
     /// Whether a newer listing may give another result.
     [[nodiscard]] bool saw_change() const { return saw_change_; }
@@ -53,7 +54,7 @@ public:
     /// True if the file is merely out of reach, so that the listing may stand in for it.
     bool excuse(const Name& name, const Error& error) {
         const bool is_withheld = catalog_.is_cold(name) || (plan_ && catalog_.is_withheld(name));
-        if (!is_withheld || std::ranges::binary_search(needed_, name)) return false;
+        if (!is_withheld || is_needed(name)) return false;
         withheld_.emplace(name, error.where);
         return true;
     }
@@ -66,6 +67,8 @@ public:
         report_.files_unread = withheld_.size();
         for (const auto& name : skipped_)
             ++(plan_->state_of(name) == ReadingPlan::State::kRead ? report_.files_read_earlier : report_.files_unread);
+        if (const auto lost = plan_ ? plan_->lost_end_ms() : std::nullopt)
+            problem(fmt::format("the newest files are gone: an earlier check saw files up to {}", time_text(*lost)));
         if (plan_) save_record();
         drop_repetitions(report_.notes);
         drop_repetitions(report_.problems);
@@ -73,6 +76,8 @@ public:
     }
 
 private:
+    [[nodiscard]] bool is_needed(const Name& name) const { return std::ranges::binary_search(needed_, name); }
+
     /// They arise because files from before a fork are verified once for each branch.
     static void drop_repetitions(std::vector<std::string>& lines) {
         std::set<std::string> seen;

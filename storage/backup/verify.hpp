@@ -8,7 +8,8 @@
 // members whose trees differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The
 // rest is still read. A file that is removed meanwhile is not a problem: the report then begins after it.
 // Nor is a failed upload that a later log replaces, a gap between single backups, or a gap before a member's first
-// file. A cold file is a problem only if the newest state needs it, and in the regular check so is a forbidden one.
+// file. The regular check also reports that the newest files of an earlier run are gone.
+// A cold file is a problem only if the newest state needs it, and in the regular check so is a forbidden one.
 //
 // Effects   changes nothing in the store.
 // Errors    those of Catalog::open() and HistoryChain::choose().

@@ -1,5 +1,6 @@
 """zabd verify and zabd restore as an operator sees them: what they read, their progress, and their end by a signal."""
 
+import functools
 import os
 import pty
 import select
@@ -34,6 +35,23 @@ def test_the_regular_check_says_what_it_has_not_read(tmp_path):
     assert "files: 0 read now" in again and "whole" not in again
     for everything in ((), ("--fresher-than", "5m", "--all")):
         assert "wrong checksum" in verify(*everything, code=3)
+
+
+def test_the_regular_check_misses_the_newest_files_until_they_are_back(tmp_path):
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path, archiving(archive)) as server:
+        await_archived(server, archive)
+        create(server, "/a")
+    check = functools.partial(zabd, "verify", archive, "--fresher-than", "1d", XDG_CACHE_HOME=str(tmp_path / "cache"))
+    check()
+    newest = list(archive.glob(max(archive.glob("*.log")).name.partition("-")[0] + "*"))    # all of that time
+    for file in newest:
+        file.rename(tmp_path / file.name)
+    for _ in range(2):
+        assert "the newest files are gone" in check(code=3).stdout
+    for file in newest:
+        (tmp_path / file.name).rename(file)
+    check()
 
 
 def test_a_stalled_command_shows_its_progress_and_ends_by_sigterm(tmp_path):

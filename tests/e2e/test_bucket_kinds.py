@@ -81,6 +81,14 @@ def test_cold_objects_stop_only_a_job_that_needs_them(aged, either_rclone, stora
         site.check_restored(site.restore())
 
 
+def test_the_regular_check_notices_that_a_needed_log_has_become_cold(aged, either_rclone, tmp_path):
+    with aged.copy(tmp_path) as site:
+        assert (done := site.verify("--fresher-than", "1d")).returncode == 0, said(done)
+        site.bucket.cold["zk/" + site.bucket.names(".log")[-1]] = "GLACIER"
+        done = site.verify("--fresher-than", "1d")
+        assert done.returncode == 3 and "cold storage" in done.stdout, said(done)
+
+
 @pytest.mark.parametrize("code", ("SlowDown", "AccessDenied", "ExpiredToken"))
 def test_a_restore_ends_if_the_bucket_refuses_for_a_second(aged, either_rclone, code, tmp_path):
     began = []

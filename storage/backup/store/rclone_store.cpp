@@ -48,6 +48,8 @@ std::map<std::string, ObjectInfo> parse_listing(std::string_view lines) {
         const std::string time(take_until(";", line));
         if (std::tm parts{}; ::strptime(time.c_str(), "%F %T", &parts) != nullptr)
             info.written_ms = std::int64_t{::timegm(&parts)} * 1000;
+        const auto tier = take_until(";", line);
+        info.is_cold = tier == "GLACIER" || tier == "DEEP_ARCHIVE" || tier == "Archive";
         if (!line.starts_with(kProbePrefix)) objects.emplace(take_until("/", line), info);
     }
     return objects;
@@ -191,7 +193,7 @@ private:
     Diagnosed<void> read_listing() {
         const auto lines = ZABD_TRY(with_retries(*rclone_, [&] {
             return rclone_->run(
-                {{"lsf", "--recursive", "--files-only", "--use-server-modtime", "--format=stp", rclone_->remote()}});
+                {{"lsf", "--recursive", "--files-only", "--use-server-modtime", "--format=stTp", rclone_->remote()}});
         }));
         listed_ = parse_listing(lines);
         for (auto& batch : fetched_)  // a new listing begins a new attempt

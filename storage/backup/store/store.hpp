@@ -34,6 +34,7 @@ struct StoreTraits {
 struct ObjectInfo {
     std::uint64_t bytes = 0;
     std::optional<std::int64_t> written_ms{};  // since 1970, by the store's clock
+    bool is_cold = false;                      // by its storage class, which does not always tell
 };
 
 /// Why one object cannot be read from a store that works. Only kMissing says that its content is gone.
