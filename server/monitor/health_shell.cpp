@@ -45,10 +45,10 @@ void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
     }
 }
 
-/// The archive is stale once it has missed this many of its intervals: five minutes by default.
+/// By default, an archive that fails is stale after half a minute, and one that is only slow after five minutes.
 void warn_of_archive(HealthWarnings& warnings, const ArchiveStats& archive, Millis interval) {
-    constexpr int kIntervalsMissed = 30;
-    const auto limit = std::min<Millis>(kIntervalsMissed * interval, interval + std::chrono::minutes(5));
+    const int intervals_missed = archive.cause.empty() ? 30 : 3;
+    const auto limit = std::min<Millis>(intervals_missed * interval, interval + std::chrono::minutes(5));
     const auto warn = [&](std::string text) { warnings.push_back({wire::WarningKind::kArchive, std::move(text)}); };
     if (Millis(archive.lag_ms) > limit) {
         warn(fmt::format("the archive is {} s behind: {}", archive.lag_ms / 1000,
