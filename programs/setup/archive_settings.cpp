@@ -33,8 +33,8 @@ Result<void> copy_aws_variables(const Path& file, std::ostream& out) {
     auto text = ZABD_TRY(read_required(file));
     auto stored = ZABD_TRY(backup::variables_in(file));
     std::vector names{"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"};
-    if (variable("AWS_SESSION_TOKEN").empty())  // else the keys expire within hours
-        names.insert(names.end(), {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"});
+    const bool expires = !variable("AWS_SESSION_TOKEN").empty();
+    if (!expires) names.insert(names.end(), {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"});
     for (const auto* name : names) {
         const auto value = variable(name);
         if (value.empty()) continue;
@@ -46,7 +46,8 @@ Result<void> copy_aws_variables(const Path& file, std::ostream& out) {
         }
     }
     if (!stored.contains("AWS_ACCESS_KEY_ID"))
-        out << "warning: if the bucket needs credentials, put them into " << file.string() << ", and run zabd init\n";
+        out << "warning: " << (expires ? "your keys expire, because AWS_SESSION_TOKEN is set, so " : "")
+            << "if the bucket needs credentials, put them into " << file.string() << ", and run zabd init\n";
     ZABD_TRY(write_file(file, text));
     return {};
 }

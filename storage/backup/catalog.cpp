@@ -75,10 +75,10 @@ Result<Listing> listing_of(Store& store) {
     if (!listing.files.empty()) return listing;
     auto other = listing.unused.empty() ? "" : ", but others such as " + printable(listing.unused.front());
     if (other.empty() && store.traits().place.starts_with("crypt+")) other = " that is encrypted";
-    return failure(ErrorKind::kBadConfig,
-                   store.traits().place + ": " +
-                       listing.why_incomplete().value_or("has no file of a backup or an archive" + other +
-                                                         ". If a backup was renamed, give the file itself"));
+    return failure(ErrorKind::kBadConfig, store.traits().place + ": " +
+                                              listing.why_incomplete().value_or(
+                                                  "has no file of a backup or an archive" + other +
+                                                  ". Check the path or prefix, or give a renamed backup itself"));
 }
 
 }  // namespace

@@ -58,9 +58,11 @@ Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
         if (first_skipped && (followed || followed.error().code == ErrorKind::kIo))
             return without_base(". Without it, the last state is zxid=" + hex(zxid_seen_));
         if (followed) return std::unexpected(chain.gap_error(zxid_seen_, target));
-        if ((followed.error().code == ErrorKind::kCorrupt || followed.error().code == ErrorKind::kIo) &&
-            zxid_seen_ < target)
+        if (followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
             followed.error().where += ". The last recoverable state is zxid=" + hex(zxid_seen_);
+        if (followed.error().code == ErrorKind::kIo && zxid_seen_ < target)
+            followed.error().where +=
+                ". Try again when it can be read. The files before it end with zxid=" + hex(zxid_seen_);
         return followed;
     }
     return first_skipped ? without_base("") : std::unexpected(chain.not_covered({.zxid = target}));

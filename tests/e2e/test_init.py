@@ -239,12 +239,13 @@ def test_new_credentials_leave_the_password_of_the_backups(home):
     assert files(home)["a/store.env"] == "AWS_ACCESS_KEY_ID=new\nZABD_CRYPT_PASSWORD='a password of my own'\n"
 
 
-def test_a_mistake_in_the_credentials_reaches_no_bundle(home):
+@pytest.mark.parametrize("mistake, why", ((" hidden", "is not NAME=value"), ('="hidden', "a quote is not closed")))
+def test_a_mistake_in_the_credentials_reaches_no_bundle(home, mistake, why):
     init("a")
     before = files(home / "a")
-    (home / "store.env").write_text("# new\nAWS_SECRET_ACCESS_KEY hidden\n")
+    (home / "store.env").write_text(f"# new\nAWS_SECRET_ACCESS_KEY{mistake}\n")
     done = attempt("")
-    assert done.returncode == 2 and "store.env:2: is not NAME=value" in done.stderr and "hidden" not in done.stderr
+    assert done.returncode == 2 and f"store.env:2: {why}" in done.stderr and "hidden" not in done.stderr
     assert files(home / "a") == before
 
 

@@ -46,7 +46,8 @@ Diagnosis diagnose_entry(const std::string& entry, bool encrypted) {
     static const RE2 kCrypt(
         "decrypted block|to be encrypted|not an encrypted file|truncated block header|(?:cat|output): unexpected EOF");
     if (encrypted && RE2::PartialMatch(entry, kCrypt))
-        return {Cause::kUndecryptable, "cannot be decrypted: it is corrupt, or has another password"};
+        return {Cause::kUndecryptable,
+                "cannot be decrypted: it is corrupt, or has another password than ZABD_CRYPT_PASSWORD"};
     // The first that matches counts.
     static const Symptom kSymptoms[] = {
         {{"Object in GLACIER|InvalidObjectState|[Bb]lob in archive tier|BlobArchived"},

@@ -23,6 +23,9 @@ Result<Variables> variables_in(const std::filesystem::path& file) {
         std::string name, double_quoted, single_quoted, bare;
         if (!RE2::FullMatch(line, assignment, &name, &double_quoted, &single_quoted, &bare))
             return failure(ErrorKind::kBadConfig, file.string() + ":" + std::to_string(number) + ": is not NAME=value");
+        if (bare.starts_with('"') || bare.starts_with('\''))
+            return failure(ErrorKind::kBadConfig,
+                           file.string() + ":" + std::to_string(number) + ": a quote is not closed");
         variables[name] = bare.append(double_quoted).append(single_quoted);
     }
     return variables;
