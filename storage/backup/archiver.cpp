@@ -130,7 +130,9 @@ Result<void> Archiver::finish_step(Result<void> outcome, Instant now) {
 }
 
 Result<void> Archiver::write_due_log(Instant now) {
-    if (staged_log_ && position_ && !store_.write_only) ZABD_TRY(is_stored(position_->file));  // tests the password
+    if (staged_log_ && position_ && !store_.write_only) {  // the password may have changed
+        if (const auto stored = is_stored(position_->file); !stored) return std::unexpected(stored.error());
+    }
     ZABD_TRY(store_log(now));
     const auto present = ZABD_TRY(source_.applied());
     const auto log = present.header(Kind::kLog, {});
