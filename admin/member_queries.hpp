@@ -49,6 +49,7 @@ enum class Topic : std::int32_t {
     kTenants = 20,
     kShownClients = 21,
     kCredentials = 22,
+    kPathsOfSpan = 23,
 };
 /// The reason of a member that is too old for a topic.
 inline constexpr const char* kUnknownTopic = "its version does not support this request";

@@ -2,12 +2,16 @@
 #pragma once
 
 #include "admin/body.hpp"
+#include "admin/metrics/time_series.hpp"
 #include "storage/backup/recovery_target.hpp"
 
 #include <optional>
 #include <string>
 
 namespace zabd::admin {
+
+/// Of the time range that ends there.
+inline constexpr std::int64_t kSpanSecondsMax = std::int64_t{TimeSeries::kMinutes} * 60;
 
 /// nullopt: the parameter is missing. Throws BadRequest.
 [[nodiscard]] inline std::optional<WallTime> parse_at_parameter(const std::optional<std::string>& at) {

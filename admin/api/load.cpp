@@ -23,7 +23,6 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kSpanSecondsDefault = 900;
-constexpr std::int64_t kSpanSecondsMax = std::int64_t{TimeSeries::kMinutes} * 60;
 constexpr std::int64_t kLoadRowsDefault = 20;
 constexpr std::int64_t kUnknownUs = -1;
 
@@ -89,10 +88,10 @@ public:
         const auto [found, added] = rows_.try_emplace(key, Ranked{row, server, weight});
         if (added) return;
         auto& known = found->second;
-        known.row.client.usage += row.client.usage;
+        const bool is_mixed = request_.by_address && known.row.client.identities != row.client.identities;
+        known.row.client.add(row.client);
         if (request_.by_address) known.row.sessions += row.sessions;
-        if (known.row.client.identities != row.client.identities && request_.by_address)
-            known.row.client.identities.clear();
+        if (is_mixed) known.row.client.identities.clear();
         if (weight > known.weight_there) {
             known.server = server;
             known.weight_there = weight;

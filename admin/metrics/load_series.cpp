@@ -13,10 +13,14 @@ std::int64_t period_of(WallTime time, std::int64_t length_ms) {
     return std::to_underlying(time) / length_ms * length_ms;
 }
 
-void keep_costliest(std::vector<core::ClientLoad>& clients) {
+void keep_costliest(SpanLoad& period) {
+    constexpr std::size_t kPathsBytesMax = 4096, kClientPathsBytesMax = 512;
+    auto& clients = period.clients;
     std::ranges::sort(clients, std::ranges::greater{}, [](const core::ClientLoad& load) { return load.usage.cost; });
     clients.resize(std::min(clients.size(), LoadSeries::kClientsMax));
     clients.shrink_to_fit();
+    for (auto& client : clients) keep_busiest(client.used, kClientPathsBytesMax);
+    keep_busiest(period.used, kPathsBytesMax);
 }
 
 SpanLoad sum_of(const std::vector<const SpanLoad*>& periods) {
@@ -24,20 +28,53 @@ SpanLoad sum_of(const std::vector<const SpanLoad*>& periods) {
     std::unordered_map<std::string, std::size_t> places;  // in sum.clients
     for (const auto* period : periods) {
         sum.total += period->total;
+        append(sum.used, period->used);
         for (std::size_t stage = 0; stage < kStages.size(); ++stage) sum.stages[stage] += period->stages[stage];
         for (const auto& client : period->clients) {
             const auto [place, added] = places.try_emplace(client.key(), sum.clients.size());
             if (added) {
                 sum.clients.push_back(client);
             } else {
-                sum.clients[place->second].usage += client.usage;
+                sum.clients[place->second].add(client);
+                append(sum.clients[place->second].used, client.used);
             }
+        }
+    }
+    sum.used = joined(std::move(sum.used));
+    for (auto& client : sum.clients) client.used = joined(std::move(client.used));
+    return sum;
+}
+
+}  // namespace
+
+core::PathLoads joined(core::PathLoads loads) {
+    std::ranges::sort(loads.paths, {}, &core::PathLoad::path);
+    core::PathLoads sum{.complete = loads.complete};
+    for (auto& load : loads.paths) {
+        if (!sum.paths.empty() && sum.paths.back().path == load.path) {
+            sum.paths.back() += load;
+        } else {
+            sum.paths.push_back(std::move(load));
         }
     }
     return sum;
 }
 
-}  // namespace
+void keep_busiest(core::PathLoads& loads, std::size_t bytes_max) {
+    auto& paths = loads.paths;
+    std::ranges::stable_sort(paths, std::ranges::greater{}, &core::PathLoad::weight);
+    std::size_t kept = 0;
+    for (std::size_t bytes = 0; kept < paths.size() && bytes < bytes_max; ++kept)
+        bytes += sizeof(core::PathLoad) + paths[kept].path.size();
+    loads.complete = loads.complete && kept == paths.size();
+    paths.resize(kept);
+    paths.shrink_to_fit();
+}
+
+void append(core::PathLoads& sum, const core::PathLoads& more) {
+    sum.paths.insert(sum.paths.end(), more.paths.begin(), more.paths.end());
+    sum.complete = sum.complete && more.complete;
+}
 
 void LoadSeries::record(WallTime now, const std::array<core::PeriodLoads, 2>& periods, const AllStages& stages) {
     if (!known_from_) known_from_ = now;
@@ -48,7 +85,8 @@ void LoadSeries::record(WallTime now, const std::array<core::PeriodLoads, 2>& pe
         auto& kept = short_[std::to_underlying(period.begin)];
         kept.clients = period.clients;
         kept.total = period.total;
-        keep_costliest(kept.clients);
+        kept.used = period.used;
+        keep_costliest(kept);
     }
     record_stages(now, stages);
     age(now);
@@ -70,7 +108,7 @@ void LoadSeries::age(WallTime now) {
         const auto oldest = short_.extract(short_.begin());
         auto& period = long_[period_of(WallTime{oldest.key()}, kLongPeriodMs)];
         period = sum_of({&period, &oldest.mapped()});
-        keep_costliest(period.clients);
+        keep_costliest(period);
     }
     long_.erase(long_.begin(), long_.lower_bound(now_ms - kLongKeptMs));
     while (short_.size() > kShortMax) short_.erase(std::prev(short_.end()));

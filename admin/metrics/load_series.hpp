@@ -1,9 +1,9 @@
-// The load history of this server: its costliest clients, and the time that writes spent in each stage.
+// The load history of this server: its costliest clients, its busiest paths, and the time that writes spent in each stage.
 //
 // Time      A period is 10 s for the last hour, and 15 minutes for the week before. A span includes each period that it
 //           touches.
-// Bounds    Each period keeps its kClientsMax costliest clients, and the sum of all. A period without requests takes no
-//           memory. Nothing survives a restart.
+// Bounds    Each period keeps its kClientsMax costliest clients, and the sum of all. Its busiest paths take about 4 KiB,
+//           and those of a client 512 bytes. A period without requests takes no memory. Nothing survives a restart.
 // Effects   none. Used on the admin thread only.
 #pragma once
 
@@ -24,7 +24,15 @@ struct SpanLoad {
     std::vector<core::ClientLoad> clients{};  // each session once
     core::Usage total{};
     AllStages stages{};
+    core::PathLoads used{};
 };
+
+/// Joins the entries of equal paths.
+[[nodiscard]] core::PathLoads joined(core::PathLoads loads);
+/// Keeps the busiest ones until they take `bytes_max` of memory.
+void keep_busiest(core::PathLoads& loads, std::size_t bytes_max);
+/// Appends the entries, also those of paths that `sum` has.
+void append(core::PathLoads& sum, const core::PathLoads& more);
 
 class LoadSeries {
 public:

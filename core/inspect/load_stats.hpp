@@ -16,11 +16,19 @@ namespace zabd::core {
 struct PathLoad {
     std::string path;
     std::uint64_t reads = 0, writes = 0, bytes = 0;
+
+    /// A KiB weighs as much as one use.
+    [[nodiscard]] std::uint64_t weight() const { return reads + writes + bytes / 1024; }
+    PathLoad& operator+=(const PathLoad& other) {
+        reads += other.reads;
+        writes += other.writes;
+        bytes += other.bytes;
+        return *this;
+    }
 };
-/// Since the start or the last srst.
 struct PathLoads {
-    std::vector<PathLoad> paths;  // those used most come first
-    bool complete = true;         // false: paths with little use were dropped
+    std::vector<PathLoad> paths{};
+    bool complete = true;  // false: paths with little use were dropped
 };
 
 /// Since the start. See loads.hpp.
@@ -57,7 +65,17 @@ struct ClientLoad {
     std::string address{};                 // without the port
     std::vector<std::string> identities{};
     Usage usage{};
+    PathLoads used{};  // is not among the fields
 
+    /// Adds the usage of the same session from another time or server. The heavier part names the client, because a
+    /// session may have moved, and an operator who closes it connects to it.
+    void add(const ClientLoad& other) {
+        if (other.usage.cost > usage.cost) {
+            address = other.address;
+            identities = other.identities;
+        }
+        usage += other.usage;
+    }
     /// Equal for the same client. Without a session, its address and identities tell it from others.
     [[nodiscard]] std::string key() const {
         if (session != SessionId::kNone) return std::to_string(static_cast<std::int64_t>(session));
@@ -75,6 +93,7 @@ struct PeriodLoads {
     WallTime begin{};
     std::vector<ClientLoad> clients{};  // the costliest, in no order
     Usage total{};                      // of all clients
+    PathLoads used{};
 };
 
 }  // namespace zabd::core

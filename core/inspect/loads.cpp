@@ -11,8 +11,6 @@
 namespace zabd::core {
 namespace {
 
-/// So many bytes weigh as much as one use of a path.
-constexpr std::size_t kBytesPerUse = 1024;
 constexpr std::size_t kLoadIdentitiesMax = 3;
 
 ClientLoad load_of(const Client& client) {
@@ -47,8 +45,12 @@ void Loads::time_passed() {
     }
     const WallTime begin{std::to_underlying(core_.now.wall) / kLoadPeriodMs * kLoadPeriodMs};
     if (begin == begin_) return;
-    before_ = {std::exchange(begin_, begin), clients_.entries(), std::exchange(total_, {})};
+    before_ = this_period();
+    earlier_paths_.add(before_.used);
+    begin_ = begin;
     clients_ = {};
+    paths_ = {};
+    total_ = {};
     tenants_before_ = std::exchange(tenants_, {});
 }
 
@@ -58,6 +60,9 @@ void Loads::count(const Client& client, const Request& request, Answered answere
     const auto bytes = request.frame.size() + answered.reply_bytes;
     const bool samples_paths = exact_left_ == 0 && times == 1 && bytes < kLargeBytes * operations.size();
     exact_left_ -= std::min(exact_left_, std::max<std::size_t>(operations.size(), 1));
+    const auto work = write ? (4 + 2 * operations.size()) * Work::kItem + Work::of_bytes(bytes) : answered.work;
+    const auto scaled = [&](std::uint64_t value) { return static_cast<std::int64_t>(value * times); };
+    auto& counted = count_client(client, {.requests = scaled(1), .bytes = scaled(bytes), .cost = scaled(work)});
     for (const auto& [op, path, written] : operations) {
         const bool sampled = samples_paths && written < kLargeBytes;
         if ((sampled && !sample_next()) || path.starts_with(wire::kTenantQueryPrefix)) continue;
@@ -67,33 +72,34 @@ void Loads::count(const Client& client, const Request& request, Answered answere
         const bool lists = is_listing(request.header.op);
         const auto read =
             write || lists ? answered.reply_bytes : result_bytes_at(op, path, client, core_.machine().state());
-        count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
+        count_path(counted, path, write, write ? written : std::min(read, answered.reply_bytes),
                    sampled ? kSampleInterval : times);
     }
-
-    const auto work = write ? (4 + 2 * operations.size()) * Work::kItem + Work::of_bytes(bytes) : answered.work;
-    const auto scaled = [&](std::uint64_t value) { return static_cast<std::int64_t>(value * times); };
-    const Usage usage{.requests = scaled(1), .bytes = scaled(bytes), .cost = scaled(work)};
-    total_ += usage;
-    const auto key = client.session == SessionId::kNone ? load_of(client).key() : std::string();
-    const auto is_it = [&](const ClientLoad& load) {
-        return key.empty() ? load.session == client.session : load.key() == key;
-    };
-    const auto hash = key.empty() ? std::hash<SessionId>{}(client.session) : std::hash<std::string>{}(key);
-    clients_.weigh(hash, work * times, is_it, [&] { return load_of(client); }).usage += usage;
 }
 
-void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times) {
+Loads::CountedClient& Loads::count_client(const Client& client, const Usage& usage) {
+    total_ += usage;
+    const auto key = client.session == SessionId::kNone ? load_of(client).key() : std::string();
+    const auto is_it = [&](const CountedClient& one) {
+        return key.empty() ? one.load.session == client.session : one.load.key() == key;
+    };
+    const auto hash = key.empty() ? std::hash<SessionId>{}(client.session) : std::hash<std::string>{}(key);
+    auto& counted = clients_.weigh(hash, static_cast<std::uint64_t>(usage.cost), is_it,
+                                   [&] { return CountedClient{load_of(client)}; });
+    counted.load.usage += usage;
+    return counted;
+}
+
+void Loads::count_path(CountedClient& client, std::string_view path, bool write, std::size_t bytes,
+                       std::uint64_t times) {
     if (path.empty()) return;
     auto& space = namespaces_.of(path, core_.machine().state().tree);
     (write ? space.writes : space.reads) += times;
     (write ? space.written_bytes : space.read_bytes) += bytes * times;
     if (path.size() > kPathBytesMax) return;
-    const auto is_it = [&](const PathLoad& load) { return load.path == path; };
-    auto& load = paths_.weigh(std::hash<std::string_view>{}(path), (1 + bytes / kBytesPerUse) * times, is_it,
-                              [&] { return PathLoad{std::string(path)}; });
-    (write ? load.writes : load.reads) += times;
-    load.bytes += bytes * times;
+    const PathLoad use{{}, write ? 0 : times, write ? times : 0, bytes * times};
+    paths_.add(path, use);
+    client.paths.add(path, use);
 }
 
 void Loads::count_for_tenant(const Client& client, std::string_view path, std::size_t bytes, std::uint64_t times) {
@@ -123,7 +129,9 @@ Usage Loads::rate_of(const std::string& tenant) const {
 }
 
 PathLoads Loads::paths() const {
-    PathLoads all{paths_.entries(), !paths_.dropped_some()};
+    auto sum = earlier_paths_;
+    sum.add(paths_.all());
+    auto all = sum.all();
     std::ranges::sort(all.paths, [](const PathLoad& left, const PathLoad& right) {
         const auto uses = [](const PathLoad& load) { return load.reads + load.writes; };
         return uses(left) != uses(right) ? uses(left) > uses(right) : left.path < right.path;
@@ -131,7 +139,14 @@ PathLoads Loads::paths() const {
     return all;
 }
 
-std::array<PeriodLoads, 2> Loads::periods() const { return {before_, {begin_, clients_.entries(), total_}}; }
+PeriodLoads Loads::this_period() const {
+    PeriodLoads period{.begin = begin_, .total = total_, .used = paths_.all()};
+    period.clients.reserve(clients_.entries().size());
+    for (const auto& [load, paths] : clients_.entries()) period.clients.emplace_back(load).used = paths.all();
+    return period;
+}
+
+std::array<PeriodLoads, 2> Loads::periods() const { return {before_, this_period()}; }
 
 // --- namespaces ------------------------------------------------------------------------------------------------------
 

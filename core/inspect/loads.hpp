@@ -5,7 +5,7 @@
 //           and stands for so many. The intervals vary by a fixed sequence, so that a regular client cannot hide.
 //           Client::used also gets a client's first requests, and then one a second, so that a quiet one is not missed.
 // Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
-//           period. The lightest are evicted (heavy_hitters.hpp).
+//           period, with kClientPathsMax paths each. The lightest are evicted (heavy_hitters.hpp).
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -47,6 +47,28 @@ private:
     bool may_sweep_ = true;
 };
 
+/// The paths that are used most.
+template <std::size_t kPathsMax>
+class PathCounter {
+public:
+    /// `use` has no path.
+    void add(std::string_view path, const PathLoad& use) {
+        const auto is_it = [&](const PathLoad& load) { return load.path == path; };
+        paths_.weigh(std::hash<std::string_view>{}(path), use.weight(), is_it,
+                     [&] { return PathLoad{std::string(path)}; }) += use;
+    }
+    void add(const PathLoads& loads) {
+        for (const auto& load : loads.paths) add(load.path, load);
+        complete_ = complete_ && loads.complete;
+    }
+    /// In no order.
+    [[nodiscard]] PathLoads all() const { return {paths_.entries(), complete_ && !paths_.dropped_some()}; }
+
+private:
+    HeavyHitters<PathLoad, kPathsMax> paths_;
+    bool complete_ = true;
+};
+
 class Loads {
 public:
     static constexpr std::size_t kExactPerSecond = 2000;
@@ -55,6 +77,7 @@ public:
     static constexpr std::size_t kPathsMax = 256;
     static constexpr std::size_t kPathBytesMax = 1024;
     static constexpr std::size_t kClientsMax = 128;
+    static constexpr std::size_t kClientPathsMax = 8;
 
     explicit Loads(const CoreView& core) : core_(core) {}
 
@@ -75,8 +98,9 @@ public:
         }
     }
     void time_passed();
-    void reset_paths() { paths_ = {}; }
+    void reset_paths() { paths_ = earlier_paths_ = {}; }
 
+    /// Since the start or the last reset. Those used most come first.
     [[nodiscard]] PathLoads paths() const;
     [[nodiscard]] const NamespaceCounter& namespaces() const { return namespaces_; }
     /// The period before this one, and this one so far.
@@ -85,6 +109,13 @@ public:
     [[nodiscard]] Usage rate_of(const std::string& tenant) const;
 
 private:
+    struct CountedClient {
+        ClientLoad load;
+        PathCounter<kClientPathsMax> paths{};
+    };
+
+    [[nodiscard]] PeriodLoads this_period() const;
+    [[nodiscard]] CountedClient& count_client(const Client& client, const Usage& usage);
     [[nodiscard]] bool sample_next() {
         if (--until_next_ != 0) return false;
         random_ = random_ * 1664525 + 1013904223;  // Numerical Recipes' generator: the high bits are good enough
@@ -93,14 +124,15 @@ private:
     }
     /// `times`: how many requests it stands for.
     void count(const Client& client, const Request& request, Answered answered, std::uint64_t times);
-    void count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times);
+    void count_path(CountedClient& client, std::string_view path, bool write, std::size_t bytes, std::uint64_t times);
     void count_for_tenant(const Client& client, std::string_view path, std::size_t bytes, std::uint64_t times);
     void note_unsampled(const Client& client, const Request& request);
 
     CoreView core_;
-    HeavyHitters<PathLoad, kPathsMax> paths_;
+    PathCounter<kPathsMax> earlier_paths_;
     NamespaceCounter namespaces_;
-    HeavyHitters<ClientLoad, kClientsMax> clients_;  // of this period, as the next two
+    HeavyHitters<CountedClient, kClientsMax> clients_;  // of this period, as the next three
+    PathCounter<kPathsMax> paths_;
     Usage total_;
     WallTime begin_{};
     PeriodLoads before_;

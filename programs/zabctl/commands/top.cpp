@@ -45,7 +45,6 @@ class Top : public Command {
                                   history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
             context.output.message("zabctl: the metrics end at " + clock_text(until_ms));
         }
-        // There is no history of the busiest paths.
         auto busiest = Json::object();
         if (at_.empty()) {
             auto asking = get_from_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));

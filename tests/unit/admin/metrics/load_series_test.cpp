@@ -19,6 +19,27 @@ core::PeriodLoads period_with(WallTime begin, int sessions, std::int64_t request
     return period;
 }
 
+TEST_CASE("a span has the paths of its own time, and the heavier part of a session names it", "[admin][load]") {
+    const auto period = [](WallTime begin, const std::string& address, const std::string& path, std::int64_t cost) {
+        const core::PathLoads used{{{path, 1, 0, 0}}};
+        const core::Usage usage{1, 0, cost};
+        return core::PeriodLoads{begin, {{SessionId{1}, address, {}, usage, used}}, usage, used};
+    };
+    LoadSeries loads;
+    loads.record(minute(0), {{{}, period(minute(0), "operator", "/a", 1)}}, {});
+    loads.record(minute(30), {{{}, period(minute(30), "flooder", "/b", 900)}}, {});
+    loads.record(minute(31), {{{}, period(minute(31), "operator", "/b", 1)}}, {});
+    for (const auto now : {minute(32), minute(24 * 60)}) {
+        loads.record(now, {}, {});
+        CHECK(loads.between(minute(0), now).clients.at(0).address == "flooder");
+        const auto later = loads.between(minute(20), minute(40));
+        for (const auto& used : {later.used, later.clients.at(0).used}) {
+            REQUIRE(used.paths.size() == 1);
+            CHECK((used.paths[0].path == "/b" && used.paths[0].reads == 2));
+        }
+    }
+}
+
 TEST_CASE("a span has the load of its own time, once, also days later", "[admin][load]") {
     LoadSeries loads;
     StageHistograms stages;
