@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -34,6 +35,14 @@ struct WatchFilter {
     static void fields(auto& self, auto&& visit) { visit(self.limit, self.below, self.session, self.visibility); }
 };
 
+bool reaches_into(const core::WatchView& watch, std::string_view subtree) {
+    const auto is_deep = [](znode::WatchKind kind) {
+        return kind == znode::WatchKind::kPersistentRecursive || kind == znode::WatchKind::kFeed;
+    };
+    return znode::is_at_or_below(watch.path, subtree) ||
+           (znode::is_at_or_below(subtree, watch.path) && std::ranges::any_of(watch.kinds, is_deep));
+}
+
 /// Reads this server's watches in slices. Paths are redacted before filtering, so that no filter reveals a hidden one.
 class WatchReader {
 public:
@@ -49,8 +58,7 @@ public:
         read_ += max;
         next_ = answer.next;
         total_ = static_cast<std::int64_t>(answer.total);
-        std::erase_if(answer.watches,
-                      [&](const auto& watch) { return !znode::is_at_or_below(watch.path, wanted_.below); });
+        std::erase_if(answer.watches, [&](const auto& watch) { return !reaches_into(watch, wanted_.below); });
         co_return std::move(answer.watches);
     }
     [[nodiscard]] bool has_more() const { return next_ && read_ < kWatchesReadMax; }
@@ -275,6 +283,7 @@ asio::awaitable<http::Response> get_watches(Services& services, Call call) {
     WatchFilter wanted{.limit = parameters.number("limit", 1, kPageMax).value_or(kPageDefault),
                        .below = parameters.text("below").value_or("/"),
                        .visibility = PathVisibility::of(call.caller)};
+    if (!znode::valid_path(wanted.below)) throw BadRequest{wanted.below + ": not a valid path"};
     if (const auto session = parameters.text("session")) wanted.session = session_parameter(*session);
     const auto cursor = parameters.text("cursor").value_or("");
     const auto servers = services.members.select(parameters.text("servers"));
