@@ -50,6 +50,7 @@ enum class Topic : std::int32_t {
     kShownClients = 21,
     kCredentials = 22,
     kPathsOfSpan = 23,
+    kLimitHits = 24,
 };
 /// The reason of a member that is too old for a topic.
 inline constexpr const char* kUnknownTopic = "its version does not support this request";

@@ -3,6 +3,7 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
+#include "admin/member_queries.hpp"
 #include "admin/reply.hpp"
 #include "base/limit.hpp"
 #include "client/as_value.hpp"
@@ -16,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -31,8 +33,40 @@ json fault_of(const znode::ParsedLimitRules& parsed) { return parsed.fault ? jso
 struct LimitsInForce {
     znode::LimitRules rules;
     std::string lines;  // the limits node's data; empty if the caller may not read it
-    server::LimitHits hits;
 };
+
+struct HitsRequest {
+    static constexpr Topic kTopic = Topic::kLimitHits;
+    struct Hits {
+        std::string limit;
+        std::int64_t count = 0;
+
+        static void fields(auto& self, auto&& visit) { visit(self.limit, self.count); }
+    };
+    struct Answer {
+        std::vector<Hits> hits;
+
+        static void fields(auto& self, auto&& visit) { visit(self.hits); }
+    };
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
+asio::awaitable<HitsRequest::Answer> own_hits(server::Queries& queries) {
+    auto query = [](server::QueryContext& context) { return context.stats().limit_hits; };
+    const auto counts = co_await ask(queries, std::move(query));
+    HitsRequest::Answer answer;
+    for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit)
+        answer.hits.push_back({std::string(kLimitNames.at(limit)), static_cast<std::int64_t>(counts.at(limit))});
+    co_return answer;
+}
+
+void put_hits(json& body, const Gathered<HitsRequest::Answer>& gathered) {
+    auto& sums = body["hits"] = json::object();
+    for (const auto& [server, answer] : gathered.answers)
+        for (const auto& [limit, count] : answer.hits) sums[limit] = sums.value(limit, std::int64_t{0}) + count;
+    put_missing(body, gathered.missing);
+}
 
 json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configured) {
     const auto stored = znode::parse_limit_rules(limits.lines);
@@ -41,21 +75,23 @@ json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configu
         const bool of_file = !stored.rules.contains(name) && configured.contains(name) && configured.at(name) == rule;
         rules.push_back({{"name", name}, {"rule", znode::text_of(rule)}, {"source", of_file ? "zoo.cfg" : "node"}});
     }
-    auto hits = json::object();
-    for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit)
-        hits[std::string(kLimitNames.at(limit))] = limits.hits.at(limit);
-    return {{"rules", rules}, {"hits", hits}, {"fault", fault_of(stored)}};
+    return {{"rules", rules}, {"fault", fault_of(stored)}};
 }
 
 asio::awaitable<http::Response> read_limits(Services& services, Call call) {
-    Parameters(call.request).finish();
+    Parameters parameters(call.request);
+    const auto servers = services.members.select(parameters.text("servers"));
+    parameters.finish();
     auto query = [identities = call.caller.identities](server::QueryContext& context) {
         const auto inspector = context.core().inspect();
         const auto stored = inspector.node(znode::kLimitsPath, identities);
-        return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()), context.stats().limit_hits};
+        return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view())};
     };
     const auto limits = co_await ask(services.queries, std::move(query));
-    co_return json_reply(limits_answer(limits, services.config.core.limit_rules));
+    const auto hits = co_await services.members.ask(servers, HitsRequest());
+    auto body = limits_answer(limits, services.config.core.limit_rules);
+    put_hits(body, hits);
+    co_return json_reply(body);
 }
 
 // --- changing ---
@@ -128,6 +164,7 @@ asio::awaitable<http::Response> change_limit(Services& services, Call call) {
 }  // namespace
 
 void add_limit_routes(Router& router, Services& services) {
+    services.members.serve<HitsRequest>([&services](HitsRequest) { return own_hits(services.queries); });
     router.add(reading_state({"GET", "/api/v1/limits", AccessRole::kReader,
                               [&services](Call call) { return read_limits(services, std::move(call)); }}));
     for (const char* method : {"PUT", "DELETE"}) {
