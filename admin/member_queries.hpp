@@ -51,6 +51,7 @@ enum class Topic : std::int32_t {
     kCredentials = 22,
     kPathsOfSpan = 23,
     kLimitHits = 24,
+    kStepDown = 25,
 };
 /// The reason of a member that is too old for a topic.
 inline constexpr const char* kUnknownTopic = "its version does not support this request";

@@ -304,25 +304,45 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
 
 // --- stepping down ---------------------------------------------------------------------------------------------------
 
-asio::awaitable<http::Response> step_down(Services& services, Call call) {
-    Parameters(call.request).finish();
-    enum class Answer : std::uint8_t { kDone, kNotLeader, kNoFollower };
-    auto query = [](server::CommandContext& context) {
-        if (!leads(context.core().inspect().status())) return Answer::kNotLeader;
-        if (!context.core().inspect().can_step_down()) return Answer::kNoFollower;
-        context.step_down();
-        return Answer::kDone;
+struct StepDownRequest {
+    static constexpr Topic kTopic = Topic::kStepDown;
+    enum class Outcome : std::int32_t { kDone, kNotLeader, kNoFollower };
+    struct Answer {
+        Outcome outcome = Outcome::kNotLeader;
+
+        static void fields(auto& self, auto&& visit) { visit(self.outcome); }
     };
-    switch (co_await ask(services.queries, std::move(query))) {
-        case Answer::kNotLeader:
-            co_return error_reply(409, "NotLeader",
-                                  "this server is not the leader. zabctl step-down finds the leader by itself");
-        case Answer::kNoFollower:
-            co_return error_reply(409, "NoFollower",
-                                  "no follower that can become leader is in sync, so leadership cannot be transferred");
-        case Answer::kDone: break;
-    }
-    co_return json_reply({{"role", "leader"}}, 202);
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
+asio::awaitable<StepDownRequest::Answer> step_down_here(server::Queries& queries) {
+    auto query = [](server::CommandContext& context) -> StepDownRequest::Answer {
+        using enum StepDownRequest::Outcome;
+        if (!leads(context.core().inspect().status())) return {kNotLeader};
+        if (!context.core().inspect().can_step_down()) return {kNoFollower};
+        context.step_down();
+        return {kDone};
+    };
+    co_return co_await ask(queries, std::move(query));
+}
+
+asio::awaitable<http::Response> step_down(Services& services, Call call) {
+    Parameters parameters(call.request);
+    const auto named = parameters.number("leader", 0, std::numeric_limits<std::int32_t>::max());
+    parameters.finish();
+    const std::vector leader{named ? ServerId{static_cast<std::uint32_t>(*named)} : services.members.self()};
+    const auto asked = co_await services.members.ask(leader, StepDownRequest());
+    if (asked.answers.empty())
+        co_return error_reply(503, "NotServing", "the leader has not answered: " + asked.missing.begin()->second);
+    const auto outcome = asked.answers.begin()->second.outcome;
+    if (outcome == StepDownRequest::Outcome::kDone) co_return json_reply({{"role", "leader"}}, 202);
+    if (outcome == StepDownRequest::Outcome::kNoFollower)
+        co_return error_reply(409, "NoFollower",
+                              "no follower that can become leader is in sync, so leadership cannot be transferred");
+    co_return error_reply(409, "NotLeader",
+                          named ? "that server is no longer the leader"
+                                : "this server is not the leader. zabctl step-down finds the leader by itself");
 }
 
 // --- reconfiguration -------------------------------------------------------------------------------------------------
@@ -393,6 +413,7 @@ void add_ensemble_routes(Router& router, Services& services) {
     const auto states = std::make_shared<MemberStates>(services);
     router.add({"GET", "/api/v1/ensemble", AccessRole::kMonitor,
                 [&services, states](Call call) { return show_ensemble(services, states, std::move(call)); }});
+    services.members.serve<StepDownRequest>([&services](StepDownRequest) { return step_down_here(services.queries); });
     router.add({"POST", "/api/v1/step-down", AccessRole::kOperator,
                 [&services](Call call) { return step_down(services, std::move(call)); }});
     router.add({"POST", "/api/v1/members", AccessRole::kOperator,

@@ -371,6 +371,9 @@ def test_only_an_operator_and_only_a_leader_steps_down(three):
     follower = next(n for n in (1, 2, 3) if n != leader)
     answer = three.admin(follower).http("POST", f"{API}/step-down")
     assert (answer.status, answer.error) == (409, "NotLeader")
+    other = next(n for n in (1, 2, 3) if n not in (leader, follower))
+    assert three.admin(follower).http("POST", f"{API}/step-down?leader={other}").error == "NotLeader"
+    assert three.admin(follower).http("POST", f"{API}/step-down?leader=9").status == 503
     assert three.admin(leader).http("POST", f"{API}/step-down", token=READER).status == 403
     assert three.admin(leader).http("POST", f"{API}/step-down", headers={"X-Zabd-Request": None}).status == 403
     assert three.admin(leader).http("GET", f"{API}/step-down").status == 405
