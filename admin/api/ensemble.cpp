@@ -25,6 +25,7 @@
 #include <nlohmann/json.hpp>
 #include <openssl/rand.h>
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <memory>
@@ -240,13 +241,31 @@ std::optional<WallTime> unserved_since(const RoleChanges& changes) {
     return since;
 }
 
-json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes) {
+/// When the voter was last heard whose loss left too few. A leader goes on for syncLimit after that.
+std::optional<WallTime> quorum_lost_at(const json& rows) {
+    std::vector<std::int64_t> down_since;  // 0: unknown
+    std::size_t voters = 0;
+    for (const auto& row : rows) {
+        if (row["observer"].get<bool>()) continue;
+        ++voters;
+        const auto& since = row["down_since_ms"];
+        if (!row["reachable"].get<bool>()) down_since.push_back(since.is_null() ? 0 : since.get<std::int64_t>());
+    }
+    std::ranges::sort(down_since);
+    const auto tolerated = (voters - 1) / 2;
+    if (down_since.size() <= tolerated || down_since[tolerated] == 0) return std::nullopt;
+    return WallTime{down_since[tolerated]};
+}
+
+json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes, const json& rows) {
     using enum ops::EnsembleHealth::Level;
     json body{{"level", "ok"}, {"text", health.text}, {"since_ms", nullptr}};
     if (health.level == kWarning) body["level"] = "warning";
     if (health.level == kCritical) {
         body["level"] = "critical";
-        if (const auto since = unserved_since(changes)) body["since_ms"] = static_cast<std::int64_t>(*since);
+        auto since = unserved_since(changes);
+        if (const auto lost = quorum_lost_at(rows); lost && (!since || *lost < *since)) since = lost;
+        if (since) body["since_ms"] = static_cast<std::int64_t>(*since);
     }
     return body;
 }
@@ -292,12 +311,13 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
               {"zxid_proposed", hex(status.zxid_proposed)},
               {"uptime_ms", status.uptime.count()},
               {"version", server::zabd_version_text()}};
-    body["health"] = health_json(health_of(services.members.in_force(), survey), services.role_changes);
+    body["servers"] = rows_of(services, status, reports, survey);
+    auto health = health_json(health_of(services.members.in_force(), survey), services.role_changes, body["servers"]);
+    body["health"] = std::move(health);
     body["warnings"] = survey.warnings();
     if (const auto slow = slow_disk_warning(reports.vitals)) body["warnings"].push_back(*slow);
     body["reconfigurable"] = config.ensemble && config.core.zab.reconfig_enabled;
     body["quorum"] = quorum_of(services.members.in_force(), status);
-    body["servers"] = rows_of(services, status, reports, survey);
     body["elections"] = elections_of(services.role_changes);
     co_return json_reply(body);
 }

@@ -85,6 +85,18 @@ def test_all_members_know_since_when_one_is_down(ensemble, strike):
         assert before <= row["down_since_ms"] <= after and row["vitals"] is None
 
 
+@pytest.mark.parametrize("strike", ("kill", "pause"))
+def test_an_outage_begins_with_the_loss_of_the_quorum_and_not_when_the_leader_gives_up(ensemble, strike):
+    leader, followers = ensemble.leader(), [one for one in ensemble.followers() if one in ensemble.voters]
+    for follower in followers:
+        ensemble.await_row(leader, follower, lambda row: row["vitals"])
+    for follower in followers:
+        getattr(ensemble, strike)(follower)
+    shown = ensemble.await_overview(leader, lambda shown: shown["leader"] is None and shown["health"]["since_ms"])
+    last_heard = max(shown["servers"][follower - 1]["down_since_ms"] for follower in followers)
+    assert shown["health"]["since_ms"] == last_heard < shown["elections"][0]["at_ms"]
+
+
 def test_the_time_is_unknown_if_no_running_member_has_heard_the_member(ensemble):
     ensemble.kill_all()
     ensemble.launch(1, 2)
