@@ -44,7 +44,8 @@ void DiskFactsReader::begin_calls() {
     if (!data_ || data_->done()) {
         data_.emplace([directory = config_.data_dir] {
             const FileCall call(directory);
-            return DiskFacts::Data{known_space(directory), last_backup(directory)};
+            return DiskFacts::Data{known_space(directory), last_backup(directory, BackupStep::kFinished),
+                                   last_backup(directory, BackupStep::kBegun)};
         });
     }
     if (!log_ || log_->done()) {

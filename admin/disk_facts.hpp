@@ -19,7 +19,7 @@ namespace zabd::admin {
 struct DiskFacts {
     struct Data {
         std::optional<std::filesystem::space_info> space{};
-        WallTime last_backup{};  // see last_backup.hpp
+        WallTime last_backup{}, last_backup_begun{};  // see last_backup.hpp
     };
     struct Log {
         std::optional<std::filesystem::space_info> space{};

@@ -52,6 +52,7 @@ enum class Topic : std::int32_t {
     kPathsOfSpan = 23,
     kLimitHits = 24,
     kStepDown = 25,
+    kUnfinishedBackup = 26,
 };
 /// The reason of a member that is too old for a topic.
 inline constexpr const char* kUnknownTopic = "its version does not support this request";

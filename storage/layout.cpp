@@ -83,6 +83,7 @@ Layout::Path Layout::file(SideFile file) const {
         case SideFile::kArchiveQueue: return home_ / "archive-queue";
         case SideFile::kFounder: return home_ / "founder";
         case SideFile::kLastBackup: return home_ / "last-backup";
+        case SideFile::kLastBackupBegun: return home_ / "last-backup.begun";
         case SideFile::kMetricsHistory: return home_ / "figures";
         case SideFile::kOperatorToken: return home_ / "operator-token";
         case SideFile::kRestoreNote: return home_ / "restored";

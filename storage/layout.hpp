@@ -38,6 +38,7 @@ enum class SideFile : std::uint8_t {
     kArchiveQueue,
     kFounder,  // of `zabd join`: while empty, this member founds an ensemble if all other voters are empty too
     kLastBackup,
+    kLastBackupBegun,
     kMetricsHistory,
     kOperatorToken,
     kRestoreNote,

@@ -1,4 +1,5 @@
 // GET /api/v1/backup: streams a base backup (storage/backup/format.hpp) of everything that the server has applied.
+// POST /api/v1/backup: the caller has stored it. Only a caller that has promised this request needs to send it.
 // POST /api/v1/archive: brings the archive up to date.
 //
 // All backups share one thread, which also sleeps for their rate limit.
@@ -18,6 +19,7 @@ constexpr std::size_t kBackupWorkBytes = 2 << 20;  // a piece of the file, and t
 struct RunningBackup {
     std::shared_ptr<void> counted;
     std::unique_ptr<backup::Source> source;
+    bool awaits_receipt = false;
     std::optional<backup::FileStream> stream{};
 };
 
@@ -35,8 +37,8 @@ boost::asio::awaitable<void> write_backup(Services& services, DataJobs& jobs, st
         if (piece->empty()) break;
         co_await out.write(*piece);
     }
-    if (running->stream->header().stale) co_return;
-    auto recording = record_backup(jobs, services.config.data_dir);
+    if (running->stream->header().stale || running->awaits_receipt) co_return;
+    auto recording = record_backup(jobs, services.config.data_dir, BackupStep::kFinished);
     co_await std::move(recording);
 }
 
@@ -49,7 +51,12 @@ boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& b
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
     if (auto refusal = check_data_access(services, call, "takes a backup")) co_return std::move(*refusal);
     const auto running = std::make_shared<RunningBackup>(
-        backups.counted, services.data.source(services.config.backup.mebibytes_per_second));
+        backups.counted, services.data.source(services.config.backup.mebibytes_per_second),
+        !call.request.header("x-zabd-receipt").empty());
+    if (purpose == kBackup) {
+        auto recording = record_backup(backups.jobs, services.config.data_dir, BackupStep::kBegun);
+        co_await std::move(recording);
+    }
     const auto begin = [running, purpose] { return backup::FileStream::base(*running->source, purpose); };
     auto stream = co_await backups.jobs.run(begin);
     if (!stream) co_return error_reply(stream.error());
@@ -65,6 +72,13 @@ boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& b
     co_return response;
 }
 
+boost::asio::awaitable<http::Response> post_receipt(Services& services, DataJobs& jobs, Call call) {
+    Parameters(call.request).finish();
+    auto recording = record_backup(jobs, services.config.data_dir, BackupStep::kFinished);
+    co_await std::move(recording);
+    co_return json_reply(nlohmann::json::object());
+}
+
 boost::asio::awaitable<http::Response> post_archive(Services& services, DataJobs& jobs, Call call) {
     Parameters(call.request).finish();
     const auto archive = [&services] { return services.data.archive_now(); };
@@ -77,10 +91,11 @@ boost::asio::awaitable<http::Response> post_archive(Services& services, DataJobs
 }  // namespace
 
 void add_backup_routes(Router& router, Services& services) {
-    router.add(
-        {"GET", "/api/v1/backup", AccessRole::kOperator, [&services, backups = std::make_shared<Backups>()](Call call) {
-             return get_backup(services, *backups, std::move(call));
-         }});
+    const auto backups = std::make_shared<Backups>();
+    router.add({"GET", "/api/v1/backup", AccessRole::kOperator,
+                [&services, backups](Call call) { return get_backup(services, *backups, std::move(call)); }});
+    router.add({"POST", "/api/v1/backup", AccessRole::kOperator,
+                [&services, backups](Call call) { return post_receipt(services, backups->jobs, std::move(call)); }});
     router.add(
         {"POST", "/api/v1/archive", AccessRole::kOperator, [&services, jobs = std::make_shared<DataJobs>()](Call call) {
              return post_archive(services, *jobs, std::move(call));

@@ -49,6 +49,7 @@ using Clock = std::chrono::steady_clock;
 struct MemberReports {
     ops::ProbeResults states;
     MemberVitals vitals;
+    std::map<ServerId, UnfinishedBackupRequest::Answer> unfinished_backups;
 };
 
 class MemberStates {
@@ -88,6 +89,8 @@ boost::asio::awaitable<StateRequest::Answer> answer_state(server::Queries& queri
 MemberStates::MemberStates(Services& services) : services_(services), probes_(services.io, {}) {
     services.members.serve<StateRequest>([&services](StateRequest) { return answer_state(services.queries); });
     services.members.serve<VitalsRequest>([&services](VitalsRequest) { return own_vitals(services); });
+    services.members.serve<UnfinishedBackupRequest>(
+        [&services](UnfinishedBackupRequest) { return own_unfinished_backup(services); });
 }
 
 boost::asio::awaitable<MemberReports> MemberStates::ask_all() {
@@ -95,9 +98,11 @@ boost::asio::awaitable<MemberReports> MemberStates::ask_all() {
     auto& members = services_.members;
     auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
     auto asking_vitals = members.ask(members.select("all"), VitalsRequest(), ops::MemberProbes::kAnswerTimeout);
-    auto both = std::move(asking) && std::move(asking_vitals);
-    auto [gathered, vitals] = co_await std::move(both);
-    MemberReports reports{.states = {}, .vitals = std::move(vitals.answers)};
+    auto asking_backups =
+        members.ask(members.select("all"), UnfinishedBackupRequest(), ops::MemberProbes::kAnswerTimeout);
+    auto all = std::move(asking) && std::move(asking_vitals) && std::move(asking_backups);
+    auto [gathered, vitals, backups] = co_await std::move(all);
+    MemberReports reports{{}, std::move(vitals.answers), std::move(backups.answers)};
     auto& states = reports.states;
     for (const auto& [id, answer] : gathered.answers)
         states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
@@ -209,6 +214,9 @@ json rows_of(const Services& services, const core::Status& status, const MemberR
         }
         set_lag(row, id, survey);
         row["vitals"] = vitals_json(reports.vitals, id);
+        const auto backup = reports.unfinished_backups.find(id);
+        const bool is_unfinished = backup != reports.unfinished_backups.end() && backup->second.begun_ms != 0;
+        row["unfinished_backup_ms"] = is_unfinished ? json(backup->second.begun_ms) : json();
         row["down_since_ms"] = row["reachable"].get<bool>() ? json() : or_null(last_heard_ms(reports.vitals, id));
     }
     return rows;

@@ -74,6 +74,12 @@ boost::asio::awaitable<Vitals> own_vitals(Services& services) {
     co_return vitals;
 }
 
+boost::asio::awaitable<UnfinishedBackupRequest::Answer> own_unfinished_backup(Services& services) {
+    const auto disks = co_await services.disks.read();
+    const auto begun = disks.data.last_backup_begun;
+    co_return UnfinishedBackupRequest::Answer{begun > disks.data.last_backup ? std::to_underlying(begun) : 0};
+}
+
 nlohmann::json vitals_json(const MemberVitals& all, ServerId member) {
     using nlohmann::json;
     if (!all.contains(member)) return nullptr;

@@ -51,8 +51,20 @@ struct VitalsRequest {
     static void fields(auto&, auto&& visit) { visit(); }
 };
 
+struct UnfinishedBackupRequest {
+    static constexpr Topic kTopic = Topic::kUnfinishedBackup;
+    struct Answer {
+        std::int64_t begun_ms = 0;  // of the last backup, if it has failed or still runs; else 0
+
+        static void fields(auto& self, auto&& visit) { visit(self.begun_ms); }
+    };
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
 /// `services` must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<Vitals> own_vitals(Services& services);
+[[nodiscard]] boost::asio::awaitable<UnfinishedBackupRequest::Answer> own_unfinished_backup(Services& services);
 
 /// Null if the member has reported none.
 [[nodiscard]] nlohmann::json vitals_json(const MemberVitals& all, ServerId member);

@@ -67,6 +67,8 @@ struct SnapshotCommands {
 
 boost::asio::awaitable<void> write_snapshot(Services& services, DataJobs& jobs, server::TakenSnapshot snapshot,
                                             http::Stream& out) {
+    auto beginning = record_backup(jobs, services.config.data_dir, BackupStep::kBegun);
+    co_await std::move(beginning);
     for (std::uint64_t at = 0; at < snapshot.bytes; at += kSnapshotPieceBytes) {
         const auto read = [file = snapshot.file, at] {
             std::string piece(kSnapshotPieceBytes, '\0');
@@ -78,7 +80,7 @@ boost::asio::awaitable<void> write_snapshot(Services& services, DataJobs& jobs, 
         const auto piece = co_await jobs.run(read);
         co_await out.write(piece);
     }
-    auto recording = record_backup(jobs, services.config.data_dir);
+    auto recording = record_backup(jobs, services.config.data_dir, BackupStep::kFinished);
     co_await std::move(recording);
 }
 

@@ -138,6 +138,7 @@ std::string request_for(const HttpEndpoint& endpoint, const std::string& authori
         if (!endpoint.json_body.empty()) request.set(http::field::content_type, "application/json");
         request.set("X-Zabd-Request", "1");
     }
+    if (endpoint.promises_receipt) request.set("X-Zabd-Receipt", "1");
     if (!authorization.empty()) request.set(http::field::authorization, authorization);
     std::ostringstream bytes;
     bytes << request.base() << endpoint.json_body;

@@ -36,6 +36,7 @@ struct HttpEndpoint {
     /// Gets the status and body of an error response first, and may throw its own exception.
     std::function<void(unsigned, const std::string&)> on_refusal{};
     std::optional<Token> token{};
+    bool promises_receipt = false;  // for a backup: a POST will say that it is stored
 };
 
 /// The server has answered with 503, as without a quorum.

@@ -7,7 +7,10 @@ import pytest
 
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
+from backups import zabctl
 from bad_disks import BadDiskEnsemble
+from bucket import Bucket
+from s3_server import Fault
 from waiting import eventually
 
 
@@ -114,6 +117,21 @@ def test_the_time_of_a_fetched_backup_survives_a_restart(only_zabd, tmp_path, ro
         after = now_ms()
         server.restart()
         assert before <= backup_at(server) <= after
+
+
+def test_a_backup_counts_only_once_zabctl_has_stored_it(only_zabd, tmp_path):
+    def unfinished():
+        return server.get("/api/v1/ensemble")[1]["servers"][0]["unfinished_backup_ms"]
+
+    with admin_server(tmp_path / "server") as server, Bucket(tmp_path / "s3") as bucket:
+        zabctl(server, "backup", tmp_path / "backups")
+        good = backup_at(server)
+        assert good and unfinished() is None
+        bucket.fault = lambda request: Fault("AccessDenied")
+        zabctl(server, "backup", bucket.address, code=1, **bucket.variables)
+        assert backup_at(server) == good < unfinished()
+        zabctl(server, "backup", tmp_path / "backups")
+        assert backup_at(server) > good and unfinished() is None
 
 
 def test_a_base_backup_in_the_archive_counts(only_zabd, tmp_path):

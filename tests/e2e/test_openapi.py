@@ -201,6 +201,7 @@ CASES = {
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
     "takeBackup": [("/api/v1/backup", 200), ("/api/v1/backup?at=1", 400)],
+    "confirmBackup": [("/api/v1/backup", 200), ("/api/v1/backup?at=1", 400)],
     "archiveNow": [("/api/v1/archive", 400)],
     "takeSnapshot": [("/commands/snapshot", 200), ("/commands/snapshot", 429)],
     "restoreSnapshot": [("/commands/restore", 400)],

@@ -127,6 +127,7 @@ ROUTES = api({
     **plain(VIEWERS, *(f"/api/v1/{name}" for name in ("config", "connections", "limits", "load", "log-level"))),
     **for_operators("GET /api/v1/backup", "POST /api/v1/archive", "POST /api/v1/members", "POST /api/v1/step-down",
                     "POST /api/v1/renew-session-key", "PUT /api/v1/log-level", "PUT /api/v1/limits/*",
+                    "POST /api/v1/backup",
                     "DELETE /api/v1/limits/*", "POST /commands/shed", "POST /commands/shed_connections",
                     "POST /commands/restore", "POST /commands/rest"),
     **for_operators(*(f"GET /commands/{name}" for name in """snapshot snap connection_stat_reset crst stat_reset srst

@@ -41,7 +41,8 @@ class Backup : public Command {
 
     boost::asio::awaitable<void> run(Context& context) override {
         if (place_ == "-" && prints_to_terminal()) throw Failure(kUsage, "a backup is binary: pipe or redirect it");
-        const auto endpoint = co_await http_endpoint(context, http_);
+        auto endpoint = co_await http_endpoint(context, http_);
+        endpoint.promises_receipt = true;
         std::unique_ptr<backup::TemporaryDirectory> staging;
         if (backup::is_local_place(place_)) {
             create_directory(context.output);
@@ -74,6 +75,17 @@ class Backup : public Command {
         stop.throw_if_set();
         saved_or_fail(std::move(stored));
         show(*header, store->address_of(name), file.size(), context.output);
+        if (!header->stale) co_await send_receipt(endpoint);
+    }
+
+    /// Only the admin UI needs it, so the backup has succeeded even if this fails.
+    static boost::asio::awaitable<void> send_receipt(HttpEndpoint endpoint) {
+        endpoint.method = "POST";
+        try {
+            co_await http_get(endpoint, "/api/v1/backup");
+        } catch (const Failure&) {
+            co_return;
+        }
     }
 
     void create_directory(const Output& output) const {
