@@ -1,6 +1,7 @@
 #include "admin/body.hpp"
 
 #include "admin/json_text.hpp"
+#include "base/base64.hpp"
 #include "base/number.hpp"
 
 #include <algorithm>
@@ -47,6 +48,13 @@ json parsed(std::string_view text) {
     if (body.is_discarded()) throw BadRequest{"the body is not JSON"};
     if (!body.is_object()) throw BadRequest{"the body must be a JSON object"};
     return body;
+}
+
+/// Other algorithms than SHA-1 can be configured.
+bool has_hash(std::string_view digest) {
+    constexpr std::size_t kHashBytesMin = 16;
+    const auto hash = from_base64(digest.substr(digest.find(':') + 1));
+    return hash && hash->size() >= kHashBytesMin && hash->size() % 4 == 0;
 }
 
 }  // namespace
@@ -187,6 +195,8 @@ std::optional<wire::AclList> Body::acl(const std::string& name) {
         const auto permissions = permissions_of(*perms);
         if (!permissions) throw BadRequest{at + ".perms may only have the letters c, d, r, w and a, each once"};
         if (*permissions == 0) throw BadRequest{at + ".perms is empty: leave the entry out, or give it permissions"};
+        if (*scheme == "digest" && !has_hash(*id))
+            throw BadRequest{at + ".id must be user:base64(SHA-1(user:password)), or no password would match it"};
         list.push_back({.permissions = *permissions, .id = {.scheme = std::move(*scheme), .id = std::move(*id)}});
     }
     return list;

@@ -7,6 +7,7 @@
 #include "admin/reply.hpp"
 #include "base/assert.hpp"
 #include "ops/subtree/tenant_places.hpp"
+#include "wire/hidden_digests.hpp"
 #include "znode/tenants.hpp"
 
 #include <nlohmann/json.hpp>
@@ -71,7 +72,7 @@ public:
             const bool may_have_tenant = node.readable && !tenants_.names.empty();
             const auto tenant = may_have_tenant ? tenants_.tenant_at(wire::absolute_path(wanted_.path, node.path)) : "";
             append_export_line(text_, wanted_.path, node, wanted_.data, wanted_.acl, tenant);
-            hidden_ |= !node.readable;
+            hidden_ |= !node.readable || wire::hides_digests(node.acl);
             ++nodes_;
         });
         ZABD_ASSERT(whole);

@@ -15,6 +15,7 @@
 #include "client/client.hpp"
 #include "client/types.hpp"
 #include "recipes/attempts.hpp"
+#include "znode/acl_rules.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
@@ -190,13 +191,22 @@ asio::awaitable<http::Response> set(Services& services, Call call, WriteConditio
     co_return stat_reply(error, path, stat);
 }
 
+bool shuts_out(const wire::AclList& acl, const Caller& caller) {
+    const auto stored = znode::normalized_acl(acl, caller.identities, {.x509 = true, .sasl = true});
+    return stored && !(znode::allowed(*stored, wire::kRead, caller.identities) &&
+                       znode::allowed(*stored, wire::kAdmin, caller.identities));
+}
+
 asio::awaitable<http::Response> set_acl(Services& services, Call call, WriteCondition condition) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
     const auto options = condition.with({.version = expected_version(body, condition), .czxid = body.zxid("czxid")});
+    const bool keeps_access = body.flag("keep_access").value_or(false) && services.config.core.prepare.check_acls;
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
+    if (keeps_access && shuts_out(*acl, call.caller))
+        co_return error_reply(409, "ShutsOut", "with this ACL, you could no longer read the node, or change its ACL");
     const auto path = valid_path_of(call);
     const auto writer = co_await services.sessions.named_or_shared(call);
     const auto [error, stat] = co_await writer->set_acl(path, *acl, options, kAsValue);

@@ -76,6 +76,28 @@ def test_acls_that_are_none_are_refused(tree, base):
         refused(tree.create(base + "/n", acl=acl), 400, "InvalidACL")
 
 
+@pytest.mark.parametrize("id", ("ben:x", "ben:secret", "ben:" + "A" * 24, "ben", ""))
+def test_a_digest_without_a_hash_is_refused(tree, base, id):
+    acl = [{"scheme": "digest", "id": id, "perms": "cdrwa"}]
+    refused(tree.ask("PUT", base, body={"acl": acl, "version": -1}, under="acl"), 400, "BadArguments")
+    refused(tree.create(base + "/n", acl=acl), 400, "BadArguments")
+
+
+def test_a_caller_can_make_sure_that_it_keeps_its_access(server, guarded):
+    def set_acl(scheme, id, perms):
+        body = {"acl": [{"scheme": scheme, "id": id, "perms": perms}], "version": -1, "keep_access": True}
+        return Tree(server, basic(BEN)).ask("PUT", guarded, body=body, under="acl")
+
+    for entry in (("digest", digest(AMY), "cdrwa"), ("world", "anyone", "cdrw"), ("auth", "", "cdwa")):
+        refused(set_acl(*entry), 409, "ShutsOut")
+    for entry in (("auth", "", "ra"), ("ip", "127.0.0.0/8", "cdrwa")):
+        assert set_acl(*entry).status == 200
+
+
+def test_an_export_without_its_digests_says_that_it_is_incomplete(server, guarded):
+    export(Tree(server, basic(AMY)), guarded, DEEP + "&data=true&acl=true", hidden_by_acls=True)
+
+
 def test_readers_write_nothing(server, base, tree):
     for reader in (Tree(server, token=READER), Tree(server, basic(AMY))):
         assert reader.get(base)["stat"]["version"] == 0

@@ -23,12 +23,13 @@ std::string complaint(Action action) {
 
 TEST_CASE("a body's members are given out by name and type", "[admin][body]") {
     Body body(R"({"flag": true, "number": -3, "text": "a\u0000b", "data": {"format": "hex", "value": "00ff"},
-                  "acl": [{"scheme": "digest", "id": "ben:x", "perms": "rw"}]})");
+                  "acl": [{"scheme": "digest", "id": "ben:7RJfAeIvrl4zdj6sS2fXrQHDvHM=", "perms": "rw"}]})");
     CHECK(body.flag("flag") == true);
     CHECK(body.number("number", -5, 5) == -3);
     CHECK(body.text("text") == std::string("a\0b", 3));
     CHECK(body.data("data") == std::string("\x00\xff", 2));
-    const wire::AclList acl{{.permissions = wire::kRead | wire::kWrite, .id = {.scheme = "digest", .id = "ben:x"}}};
+    const wire::AclList acl{{.permissions = wire::kRead | wire::kWrite,
+                             .id = {.scheme = "digest", .id = "ben:7RJfAeIvrl4zdj6sS2fXrQHDvHM="}}};
     CHECK(body.acl("acl") == acl);
     CHECK_FALSE(body.text("absent"));
     CHECK(complaint([&] { body.finish(); }).empty());
