@@ -210,6 +210,7 @@ nlohmann::json changelog_entry_json(const PastChange& change) {
                {"session", hex(change.session)}, {"user", change.user.empty() ? json() : json(change.user)},
                {"operation", change.operation},  {"path", change.path},
                {"nodes", change.nodes}};
+    entry["zxid_before"] = hex(Zxid{change.zxid_first.value - 1});
     if (change.data_bytes) entry["bytes"] = *change.data_bytes;
     for (const auto& one : change.acl) entry["acl"].push_back(wire::acl_word(one));
     if (!change.data) return entry;

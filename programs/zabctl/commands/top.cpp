@@ -45,6 +45,7 @@ class Top : public Command {
                                   history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
             context.output.message("zabctl: the metrics end at " + clock_text(until_ms));
         }
+        // A server of 0.6.0 would ignore the time.
         auto busiest = Json::object();
         if (at_.empty()) {
             auto asking = get_from_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));
