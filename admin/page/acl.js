@@ -13,6 +13,7 @@ const PERMISSIONS = [
     ['a', 'admin'],
 ];
 const SCHEMES = ['world', 'digest', 'ip', 'x509', 'auth', 'sasl', 'token'];
+const textOf = (entries) => entries.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join(',');
 
 export function aclView(entries) {
     return h(
@@ -110,7 +111,7 @@ export function aclFields(entries) {
             others.forEach(add);
         },
         get text() {
-            return this.value.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join(',');
+            return textOf(this.value);
         },
     };
 }
@@ -124,11 +125,16 @@ export function editAcl(path, node) {
         'The id of a digest entry is user:base64(SHA-1(user:password)). Saving replaces the whole list, ',
         'unless somebody has changed it meanwhile. The ACLs of the nodes below do not change.',
     );
-    async function showTheirs() {
+    let warned_of = null; // the list that would shut the user out
+
+    /// True if the node has the edited list, as after a save that got no answer.
+    async function compareWithTheirs() {
         const now = await get(treeAddress(path), { limit: 1, data_max: 0 });
-        if (!now.readable) return;
+        if (!now.readable) return false;
+        if (now.stat.czxid === base.czxid && textOf(now.acl) === acl.text) return true;
         Object.assign(base, unchanged(now.stat, now.stat.aversion));
         theirs.replaceChildren(h('p.notice', 'The node now has this list. Save again to replace it.'), aclView(now.acl));
+        return false;
     }
     return formDialog(`ACL of ${path}`, [acl.element, hint, theirs], {
         button: 'Save',
@@ -138,12 +144,15 @@ export function editAcl(path, node) {
         ready: () => acl.value.length > 0,
         act: async () => {
             try {
-                await put(aclAddress(path), { acl: acl.value, ...base });
-                return true;
+                await put(aclAddress(path), { acl: acl.value, keep_access: warned_of !== acl.text, ...base });
             } catch (error) {
-                if (error.code === 'BadVersion') await showTheirs();
-                throw error;
+                if (error.code === 'ShutsOut') {
+                    warned_of = acl.text;
+                    error.message += '. Nothing was changed. If you mean it, save again';
+                }
+                if (error.code !== 'BadVersion' || !(await compareWithTheirs())) throw error;
             }
+            return true;
         },
     });
 }

@@ -19,6 +19,11 @@ export class ApiError extends Error {
         this.status = status;
         this.code = code;
     }
+
+    /// If the request was a write, it may have been applied all the same.
+    get unsure() {
+        return this.status === 0 || this.status >= 502;
+    }
 }
 
 /// {header, curl}, or null. `curl` begins a copied command line. The secret is neither in it, nor in curl's arguments.
@@ -30,13 +35,16 @@ export function credentials() {
     }
 }
 
+/// A header takes only bytes, and no control characters.
+const bytesOf = (text) => String.fromCharCode(...new TextEncoder().encode(text));
+
 export function useToken(token) {
-    keep({ header: `Bearer ${token}`, curl: 'echo "Authorization: Bearer $ZABD_TOKEN" | curl -s -H @-' });
+    const header = `Bearer ${bytesOf(token.replace(/\p{Cc}/gu, '?'))}`;
+    keep({ header, curl: 'echo "Authorization: Bearer $ZABD_TOKEN" | curl -s -H @-' });
 }
 
 export function usePassword(user, password) {
-    const bytes = new TextEncoder().encode(`${user}:${password}`);
-    keep({ header: `Basic ${btoa(String.fromCharCode(...bytes))}`, curl: `curl -s -u ${quoted(user)}` });
+    keep({ header: `Basic ${btoa(bytesOf(`${user}:${password}`))}`, curl: `curl -s -u ${quoted(user)}` });
 }
 
 export const forget = () => sessionStorage.removeItem(KEY);
@@ -97,16 +105,16 @@ export const postSlowly = (path, body) => call('POST', address(path), body, unde
 export const getSlowly = (path, query) => call('GET', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
 export const removeSlowly = (path, query) => call('DELETE', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
 
-/// Downloads lines of JSON as a file. If the last line, which marks the end, is missing, nothing is saved.
-export async function download(path, parameters, name) {
-    const { lines, end } = await fetchLines(path, parameters);
-    saveFile([lines], end, name);
-}
-
 /// Reads lines of JSON. Returns the last one, parsed, as `end`, and a Blob of the others as `lines`.
 export const fetchLines = (path, parameters) => orOwnCopy(path, parameters, linesAt);
 
+/// The browser would resolve such a name, and send the request for another node.
+function refuseDots(where) {
+    if (/\/\.\.?(\/|$)/.test(where.split('?')[0])) throw new ApiError(400, 'BadArguments', '. and .. are not valid names');
+}
+
 async function linesAt(where) {
+    refuseDots(where);
     const response = await fetch(where, {
         headers: headers(),
         credentials: 'omit',
@@ -131,6 +139,7 @@ export function saveFile(lines, end, name) {
 }
 
 async function call(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
+    refuseDots(where);
     const options = { method, headers: headers(), credentials: 'omit', cache: 'no-store' };
     options.signal = signal
         ? AbortSignal.any([signal, AbortSignal.timeout(timeout_ms)])

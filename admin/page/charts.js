@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { Chart } from './chart.js';
-import { errorBox, h, loading } from './dom.js';
+import { errorBox, h, loading, patch } from './dom.js';
 import { figure, latency, micros, moment, zone } from './format.js';
 import { MetricsHistory } from './metrics_history.js';
 import { navigate } from './navigation.js';
@@ -144,7 +144,7 @@ export function open(shell, route, who) {
             all.forEach((chart) => chart.update(history));
             trouble.replaceChildren();
         } catch (error) {
-            if (!signal.aborted) trouble.replaceChildren(errorBox(error, () => reading.now()));
+            if (!signal.aborted) patch(trouble, errorBox(error, () => reading.now()));
         }
     });
     return {

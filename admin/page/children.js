@@ -2,8 +2,9 @@
 
 import { get } from './api.js';
 import { note } from './dialog.js';
-import { errorBox, h, loading } from './dom.js';
+import { errorBox, h, loading, patch } from './dom.js';
 import { count, treeAddress } from './format.js';
+import { keepInHistory } from './navigation.js';
 import { childColumns } from './node_stat.js';
 import { throttled } from './poll.js';
 import { Table } from './table.js';
@@ -32,6 +33,7 @@ export class Children {
             spellcheck: 'false',
             on: { input: () => this.#start() },
         });
+        keepInHistory('children', this.filter);
         this.all = this.#checkbox('Select all that are shown', () => this.#items);
         const columns = [{ title: h('label.pick', this.all), cell: (row) => this.#pick(row) }, ...childColumns()];
         this.table = new Table(columns, {
@@ -96,9 +98,10 @@ export class Children {
         this.tools.hidden = total === 0;
         this.table.element.hidden = this.#items.length === 0;
         const more = `Show more: ${count(this.#items.length)} of ${count(matching)}`;
-        this.status.replaceChildren(
+        patch(
+            this.status,
             total === 0 ? h('p.quiet', readable ? 'None.' : 'You may not read them.') : '',
-            next ? h('button.link', { type: 'button', on: { click: () => this.#read(next) } }, more) : '',
+            next ? h('button.link', { type: 'button', on: { click: () => this.#read(this.#answer.next) } }, more) : '',
             matching < total ? h('span.quiet', `${count(matching)} of ${count(total)} match`) : '',
         );
     }

@@ -2,10 +2,14 @@
 //
 // A label is the text that a client has written into its node of a lock or an election, usually its host name.
 
+import { get, remove } from './api.js';
+import { confirmAction, note } from './dialog.js';
 import { breakable, h } from './dom.js';
-import { sessionAnchor } from './servers.js';
+import { poll } from './poll.js';
+import { ALL, sessionAnchor } from './servers.js';
 
 const LABEL = /^.{1,100}$/u; // longer data is for programs
+const NAMES_MS = 10_000; // the search for locks is costly
 
 /// A client's authenticated identities, without its address, which is shown separately.
 export const logins = (client) => client.identities.filter((identity) => !identity.startsWith('ip:'));
@@ -29,4 +33,25 @@ export function clientsOf(locks) {
         }
     }
     return clients;
+}
+
+/// Calls `learn(clients)` with those of the first thousand sessions and locks, until the result is stopped.
+export const pollClients = (learn) =>
+    poll(NAMES_MS, async (signal) => {
+        const read = (list, more) => get(`/api/v1/${list}`, { ...more, limit: 1000, linearizable: false }, signal);
+        const [known, { locks }] = await Promise.all([read('sessions', ALL), read('locks')].map((one) => one.catch(() => ({}))));
+        const labelled = clientsOf(locks ?? []);
+        const named = ({ id, identities, address }) => [id, { identities, address, label: labelled.get(id)?.label }];
+        if (!signal.aborted) learn(new Map((known.sessions ?? []).map(named)));
+    });
+
+/// Resolves to true if the user has confirmed and the session is closed. `client` may be undefined.
+export async function closeSession(id, client) {
+    const closed = await confirmAction(
+        `Close session ${id}`,
+        [h('p', namedSession(id, client)), h('p', 'Its ephemeral nodes are deleted, and its client is told that the session has expired.')],
+        { button: 'Close session', act: () => remove(`/api/v1/sessions/${encodeURIComponent(id)}`) },
+    );
+    if (closed) note(`Closed ${id}`);
+    return Boolean(closed);
 }

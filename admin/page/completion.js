@@ -16,13 +16,14 @@ export function completePaths(field) {
     const look = throttled(PAUSE_MS, async () => {
         const typed = field.value;
         const { paths, all } = await candidatesOf(typed);
-        if (typed !== field.value) return;
+        if (typed !== field.value || document.activeElement !== field) return;
         known = { typed, common: all ? commonStart(paths.filter((path) => path.startsWith(typed))) : '' };
         list.replaceChildren(...paths.map((path) => h('option', { value: path, label: visible(path) })));
         if (paths.length) field.setAttribute('list', list.id);
         else field.removeAttribute('list');
     });
     field.addEventListener('input', look);
+    field.addEventListener('blur', () => list.replaceChildren()); // the next user of the tab must not see them
     field.addEventListener('keydown', (event) => {
         if (event.key !== 'Tab' || event.shiftKey) return;
         if (known.typed !== field.value || known.common.length <= field.value.length) return;

@@ -2,8 +2,10 @@
 
 import { breakable, h, errorBox } from './dom.js';
 import { bindFields, Draft } from './drafts.js';
-import { visible } from './format.js';
+import { spaced, visible } from './format.js';
 import { icon } from './svg.js';
+
+const UNSURE = 'An attempt got no answer, so the change may have been made already.';
 
 /// Opens a modal dialog with the content of `body(close)`. Resolves to the argument of close(), or undefined if the
 /// user dismissed it.
@@ -49,6 +51,7 @@ export function formDialog(title, content, options) {
         title,
         (close) => {
             const trouble = h('div.trouble');
+            let unsure = false; // an attempt got no answer
             const go = h('button', { class: danger ? 'danger' : 'primary', type: 'submit' }, button);
             const check = () => {
                 go.disabled = !ready();
@@ -71,7 +74,8 @@ export function formDialog(title, content, options) {
                             try {
                                 close(await (preview ? act() : draft.save(act)));
                             } catch (error) {
-                                trouble.replaceChildren(errorBox(error));
+                                unsure ||= !preview && error.unsure;
+                                trouble.replaceChildren(errorBox(error), unsure ? h('p.notice', UNSURE) : '');
                                 check();
                             }
                         },
@@ -102,9 +106,9 @@ export function confirmAction(title, explanation, { button, typed = null, ready 
                   autofocus: true,
                   'aria-label': `Type ${typed} to confirm`,
               });
-    const label = field && h('label', h('span', 'Type ', h('code', typed), ' to confirm'), field);
+    const label = field && h('label', h('span', 'Type ', h('code', spaced(typed)), ' to confirm'), field);
     const content = h('div.stack', explanation, label);
-    const confirmed = () => !field || visible(field.value) === visible(typed);
+    const confirmed = () => !field || visible(spaced(field.value)) === visible(spaced(typed));
     return formDialog(title, content, { button, danger: true, act, ready: () => ready() && confirmed() });
 }
 

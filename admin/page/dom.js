@@ -1,8 +1,11 @@
 // Helpers to build elements. Text, in particular from znodes, only becomes text nodes and attribute values, never
 // markup. Control characters and direction marks in it are made visible, except in the values of fields.
 
-import { visible } from './format.js';
+import { spaced, visible } from './format.js';
 import { icon } from './svg.js';
+
+const FLASH_MS = 1600; // as in pieces.css
+const flashes = new WeakMap(); // element -> timer
 
 /// h('button.quiet', {title: 'x', on: {click}}, 'Save', icon('check')). Null and false children are ignored.
 export function h(tag, properties, ...children) {
@@ -14,11 +17,48 @@ export function h(tag, properties, ...children) {
         properties = null;
     }
     for (const [key, value] of Object.entries(properties ?? {})) set(element, key, value);
-    for (const child of children.flat(Infinity)) {
-        if (child === null || child === undefined || child === false) continue;
-        element.append(typeof child === 'string' ? visible(child) : child);
-    }
+    for (const node of nodesOf(children)) element.append(node);
     return element;
+}
+
+const nodesOf = (children) =>
+    children
+        .flat(Infinity)
+        .filter((child) => child !== null && child !== undefined && child !== false && child !== '')
+        .map((child) => (child instanceof Node ? child : new Text(visible(String(child)))));
+
+/// Like replaceChildren(), for a refresh: what looks the same stays, and so do the focus, a click under way and a
+/// selection. A control that stays keeps its listeners, so these must not depend on anything that it does not show.
+export function patch(parent, ...children) {
+    const old = [...parent.childNodes];
+    const fresh = nodesOf(children);
+    fresh.forEach((node, i) => {
+        if (!old[i]) parent.append(node);
+        else if (!update(old[i], node)) old[i].replaceWith(node);
+    });
+    old.slice(fresh.length).forEach((node) => fresh.includes(node) || node.remove());
+}
+
+/// Makes `old` look like `node`. False if it has to be replaced.
+function update(old, node) {
+    if (old.isEqualNode(node)) return true;
+    if (old instanceof Text || !old.cloneNode().isEqualNode(node.cloneNode())) return false;
+    if (old.matches('a, button, input, select, textarea')) return false;
+    patch(old, [...node.childNodes]);
+    return true;
+}
+
+/// Makes `elements` the children, in this order. One that has the focus or is being clicked is not moved.
+export function arrange(parent, elements) {
+    const wanted = new Set(elements);
+    for (const child of [...parent.childNodes]) if (!wanted.has(child)) child.remove();
+    const held = elements.find((one) => one.parentNode === parent && one.matches(':focus-within, :active'));
+    let next = null;
+    for (const element of elements.toReversed()) {
+        const in_place = element.parentNode === parent && element.nextSibling === next;
+        if (!in_place && element !== held) parent.insertBefore(element, next);
+        next = element;
+    }
 }
 
 function set(element, key, value) {
@@ -39,7 +79,8 @@ function set(element, key, value) {
 }
 
 /// A path or a key that may wrap after its punctuation, so that no word or number of it is broken.
-export const breakable = (text) => text.split(/(?<=[/.,:_-])(?!(?<=\d\.)\d)/).map((part, i) => [i > 0 && h('wbr'), part]);
+export const breakable = (text) =>
+    spaced(text).split(/(?<=[/.,:_-])(?!(?<=\d\.)\d)/).map((part, i) => [i > 0 && h('wbr'), part]);
 
 /// A button with an icon. `label` is its tooltip, and its name for screen readers.
 export function iconButton(name, label, click, more = {}) {
@@ -86,6 +127,9 @@ export function flash(element) {
     element.classList.remove('flash');
     void element.offsetWidth; // restarts the animation
     element.classList.add('flash');
+    // With the class, an element that is moved would light up again.
+    clearTimeout(flashes.get(element));
+    flashes.set(element, setTimeout(() => element.classList.remove('flash'), FLASH_MS));
 }
 
 export function empty(title, ...hint) {

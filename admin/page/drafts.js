@@ -4,7 +4,7 @@
 // a view may be closed or redrawn at any time.
 //
 // Storage  sessionStorage, which survives a reload and ends with the tab. A draft that does not fit is only in memory.
-// Users    A draft is shown only to the operator who typed it, also after signing in again.
+// Users    A draft is shown only to the user who typed it. It outlives the credentials, but not signing out.
 
 const PREFIX = `zabd.draft${location.pathname} `; // another sub-path of a proxy may lead to another ensemble
 const listeners = new Set();
@@ -23,6 +23,11 @@ export const ownDrafts = () => [...drafts.values()].filter((draft) => draft.user
 export function useDraftsOf(who) {
     user = who.can_write ? who.user : null;
     changed();
+}
+
+export function discardAllDrafts() {
+    for (const key of drafts.keys()) sessionStorage.removeItem(key);
+    drafts.clear();
 }
 
 /// The draft of one form, which its title identifies.

@@ -60,6 +60,7 @@ export class Editor {
     compareWith(node) {
         if (!this.base) return;
         const change = changeOf(this.base, node);
+        if (change && node?.readable && this.unanswered !== undefined) this.#findOwnChange();
         const compare = h('button.small', { type: 'button', on: { click: () => this.#conflict() } }, 'Compare');
         this.notice.hidden = !change;
         if (change !== this.change) this.notice.replaceChildren(`${change} `, node?.readable ? compare : '');
@@ -196,17 +197,38 @@ export class Editor {
     async #save(over) {
         if (this.saving) return;
         this.saving = true;
+        const text = this.text.value;
         this.trouble.replaceChildren();
         try {
             await this.draft.save(() => put(treeAddress(this.path), { data: this.#payload(), ...unchanged(over) }));
-            if (!this.draft.state) this.closed(true);
-            else this.trouble.replaceChildren(h('p.quiet', 'The reviewed text is saved. What you have typed since is not.'));
+            this.#saved();
         } catch (error) {
+            if (error.unsure) this.unanswered = text;
+            if (error.code !== 'BadVersion') this.trouble.replaceChildren(errorBox(error));
+            if (await this.#findOwnChange()) return;
             if (error.code === 'BadVersion') await this.#conflict();
-            else this.trouble.replaceChildren(errorBox(error));
         } finally {
             this.saving = false;
         }
+    }
+
+    #saved() {
+        if (!this.draft.state) this.closed(true);
+        else this.trouble.replaceChildren(h('p.quiet', 'The reviewed text is saved. What you have typed since is not.'));
+    }
+
+    /// A save that got no answer has succeeded if the node has its text.
+    async #findOwnChange() {
+        const sent = this.unanswered;
+        const now = sent !== undefined && (await this.#read().catch(() => null));
+        const plain = (text) => (this.base.format === 'hex' ? text.replace(/\s/g, '').toLowerCase() : text);
+        if (!now || plain(now.text) !== plain(sent)) return false;
+        if (this.unanswered === undefined) return true; // found meanwhile
+        this.unanswered = undefined;
+        if (this.text.value === sent) this.draft.discard();
+        else this.#rebase(now, this.text.value);
+        this.#saved();
+        return true;
     }
 
     async #conflict() {

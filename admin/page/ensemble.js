@@ -2,7 +2,7 @@
 
 import { post } from './api.js';
 import { confirmAction, note } from './dialog.js';
-import { badge, empty, errorBox, flash, h, loading, panel } from './dom.js';
+import { badge, empty, errorBox, flash, h, loading, panel, patch } from './dom.js';
 import { ago, count, duration, latency, micros, time, zxidParts } from './format.js';
 import { changeMembers } from './members.js';
 import { roleBadge } from './shell.js';
@@ -15,10 +15,11 @@ export function open(shell, route, who) {
     const state = h('span');
     const step = h(
         'button.danger-quiet',
-        { type: 'button', hidden: true, on: { click: () => stepDown().then((done) => done && refresh()) } },
+        { type: 'button', hidden: true, on: { click: () => stepDown(leader).then((done) => done && refresh()) } },
         'Step down',
     );
     let members = [];
+    let leader = null;
     const change = h(
         'button',
         { type: 'button', hidden: true, on: { click: () => changeMembers(members).then(refresh) } },
@@ -30,16 +31,16 @@ export function open(shell, route, who) {
     const warnings = h('ul.warnings', { 'aria-label': 'Warnings' });
     let drawn = false;
     const close = shell.health.follow(({ ensemble, error }) => {
-        trouble.replaceChildren(error ? errorBox(error, refresh) : '');
+        patch(trouble, error && errorBox(error, refresh));
         if (!ensemble) return;
         if (!drawn) {
             const history = panel('Elections and role changes', null, elections.element);
             body.replaceChildren(quorum, warnings, servers, history);
         }
         drawn = true;
-        step.hidden = !(who.can_write && ensemble.role === 'leader');
-        change.hidden = !(who.can_write && ensemble.reconfigurable);
-        members = ensemble.servers;
+        step.hidden = !(who.operator && ensemble.leader !== null && ensemble.servers.length > 1);
+        change.hidden = !(who.operator && ensemble.reconfigurable);
+        ({ servers: members, leader } = ensemble);
         state.replaceChildren(ensemble.serving ? badge('serving', 'good') : badge('not serving', 'bad'));
         drawQuorum(quorum, ensemble);
         drawWarnings(warnings, ensemble.warnings);
@@ -53,19 +54,19 @@ export function open(shell, route, who) {
     return { close };
 }
 
-async function stepDown() {
+async function stepDown(leader) {
     const done = await confirmAction(
         'Step down',
-        h('p', 'This server stops leading, and the ensemble elects a new leader. Clients wait during the election.'),
+        h('p', `Server ${leader} stops leading, and the ensemble elects a new leader. Clients wait during the election.`),
         {
             button: 'Step down',
             act: async () => {
-                await post('/api/v1/step-down');
+                await post(`/api/v1/step-down?leader=${leader}`);
                 return true;
             },
         },
     );
-    if (done) note('The server is stepping down');
+    if (done) note(`Server ${leader} is stepping down`);
     return done;
 }
 

@@ -92,11 +92,15 @@ export const shortTime = (ms) =>
     !ms ? '–' : time(ms).slice(0, 10) === time(Date.now()).slice(0, 10) ? clock(ms) : time(ms).slice(0, 10);
 
 const UNSEEN = /(?![\t\n]|\r\n)[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\u2060\ufeff]/gu;
+const codePoint = (one) => `<U+${one.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}>`;
 
 /// Writes control characters, direction marks and spaces without width as "<U+202E>", so that a text cannot pose as
 /// another. Tabs and line ends stay. h() does this with all text.
-export const visible = (text) =>
-    text.replace(UNSEEN, (one) => `<U+${one.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}>`);
+export const visible = (text) => text.replace(UNSEEN, codePoint);
+
+/// Writes the spaces that nobody would notice in a name or path as "␣", and unusual ones as "<U+00A0>".
+export const spaced = (text) =>
+    text.replace(/(?<=^|\/) +| +(?=$|\/)| {2,}/g, (run) => '␣'.repeat(run.length)).replace(/(?! )\p{Zs}/gu, codePoint);
 
 /// "0x200000005" is epoch 2, counter 5.
 export function zxidParts(hex) {
@@ -126,6 +130,7 @@ export const sessionLink = (id) => `#/session/${id}`;
 export const treeAddress = (path) => `/api/v1/tree${encoded(path)}`;
 export const aclAddress = (path) => `/api/v1/acl${encoded(path)}`;
 export const pastAddress = (path) => `/api/v1/past${encoded(path)}`;
+export const changelogAddress = (path) => `/api/v1/changelog${encoded(path)}`;
 /// `what` is 'copy', 'move' or 'import'.
 export const transferAddress = (what, path) => `/api/v1/${what}${encoded(path)}`;
 export const undoAddress = (path) => `/api/v1/undo${encoded(path)}`;

@@ -3,7 +3,6 @@
 import { dialog } from './dialog.js';
 import { h } from './dom.js';
 import { navigate } from './navigation.js';
-import { VIEWS } from './shell.js';
 
 const CHORD_MS = 1500;
 
@@ -22,7 +21,7 @@ export function keys(shell, view) {
         if (view()?.admits?.(event.key) === false) return;
         if (Date.now() < chord_until) {
             chord_until = 0;
-            const to = VIEWS.find((one) => one.key === event.key);
+            const to = shell.views.find((one) => one.key === event.key);
             if (to) {
                 navigate(`#/${to.name}`);
                 event.preventDefault();
@@ -37,7 +36,7 @@ export function keys(shell, view) {
                 shell.search.focus();
                 shell.search.select();
             },
-            '?': () => showHelp(),
+            '?': () => showHelp(shell.views),
             ...view()?.keys,
         }[event.key];
         if (!act) return;
@@ -46,7 +45,7 @@ export function keys(shell, view) {
     });
 }
 
-export function showHelp() {
+export function showHelp(views) {
     const row = (keys_of, what) =>
         h(
             'tr',
@@ -64,7 +63,7 @@ export function showHelp() {
                 'div.help-columns',
                 group(
                     'Go to',
-                    VIEWS.map((view) => row(['g', view.key], view.title)),
+                    views.map((view) => row(['g', view.key], view.title)),
                 ),
                 h(
                     'div',

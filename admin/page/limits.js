@@ -3,9 +3,10 @@
 import { get, put, remove } from './api.js';
 import { logins } from './clients.js';
 import { confirmAction, formDialog, note } from './dialog.js';
-import { badge, breakable, empty, errorBox, h, loading, panel } from './dom.js';
+import { badge, breakable, empty, errorBox, h, loading, panel, patch } from './dom.js';
 import { count } from './format.js';
 import { poll } from './poll.js';
+import { ALL, MissingNote } from './servers.js';
 import { Table } from './table.js';
 
 const LIMITS = '/api/v1/limits';
@@ -24,33 +25,35 @@ export function open(shell, route, who) {
             button('Change', () => setRule(`Change the limit ${row.name}`, row)),
             row.source === 'node' && button('Remove', () => removeRule(row)),
         );
-    const columns = who.can_write ? [...COLUMNS, { title: 'Actions', cell: actions }] : COLUMNS;
+    const columns = who.operator ? [...COLUMNS, { title: 'Actions', cell: actions }] : COLUMNS;
     const table = new Table(columns, { key: (row) => row.name, label: 'Limits' });
-    const none = empty('No tenant is limited');
+    const none = empty('No rules', 'The limits of tenants are in ', h('a', { href: '#/tenants' }, 'their own view'), '.');
     const trouble = h('div');
     const list = h('div', loading());
     const reached = h('div');
-    shell.setAddress(LIMITS);
+    const absent = new MissingNote();
+    shell.setAddress(LIMITS, ALL);
     shell.view.replaceChildren(
         h(
             'div.page',
-            h('div.page-head', h('h1', 'Limits'), who.can_write && button('New limit', () => setRule('New limit', {}))),
+            h('div.page-head', h('h1', 'Limits'), who.operator && button('New limit', () => setRule('New limit', {}))),
             trouble,
             list,
             h('p.hint', 'A rule from zoo.cfg can be overridden here, but removed only there.'),
-            panel('Limits hit by clients of this server', null, reached),
+            panel('Limits hit since the servers’ start', null, absent.element, reached),
         ),
     );
     const reading = poll(2000, async (signal) => {
         try {
-            const { rules, hits, fault } = await get(LIMITS, {}, signal);
+            const { rules, hits, fault, missing } = await get(LIMITS, ALL, signal);
+            absent.show(missing);
             table.update(rules);
             const shown = rules.length ? table.element : none;
             if (!list.contains(shown)) list.replaceChildren(shown);
-            reached.replaceChildren(hitsView(hits));
+            patch(reached, hitsView(hits));
             trouble.replaceChildren(fault ? errorBox({ code: 'Invalid rule', message: fault }) : '');
         } catch (error) {
-            if (!signal.aborted) trouble.replaceChildren(errorBox(error, reading.now));
+            if (!signal.aborted) patch(trouble, errorBox(error, reading.now));
         }
     });
     return { close: reading.stop };
@@ -64,7 +67,7 @@ function hitsView(hits) {
 
 /// A rule applies to a tenant and not to a session, so it still applies after the client reconnects.
 export function limitClient(client) {
-    const login = logins(client).find((identity) => /^(digest|sasl|x509):./.test(identity));
+    const login = logins(client).find((identity) => /^(digest|sasl|x509|token(?!:(application|reader|operator)$)):./.test(identity));
     const tenant = login ? `identity ${login}` : `address ${client.address}`;
     const name = (login ?? client.address).replace(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '').slice(0, 40);
     return setRule(`Limit the ${tenant}`, { name, rule: `requests=100 bytes=262144 for ${tenant}` });

@@ -2,13 +2,12 @@
 //
 // Views register the znodes that they show with follow(), and get events for them. When the set of znodes changes, a
 // new stream is opened, and the old one is closed only after the new one delivers. Both may miss a change during the
-// switch, so each node gets one event of type "resync". The server sends metrics every second, so a stream that is
-// silent for SILENCE_MS is dead and is reopened.
+// switch, so each node gets one event of type "resync". The server sends metrics every second, and a team, which gets
+// none, a comment every 15 s. A stream that is silent for longer is dead and is reopened.
 
 import { address, headers, parseResponse } from './api.js';
 
 const PATHS_MAX = 50;
-const SILENCE_MS = 3000;
 const PAUSES_MS = [500, 1000, 2000, 4000];
 
 const followers = new Map(); // key of a part of a view -> {paths, listener}
@@ -18,6 +17,7 @@ let wanted_changed = null; // timer
 let failures = 0;
 let retry = null;
 let running = false;
+let silence_ms = 0;
 /// `heard_at`: the time of the server's last response or event.
 export let state = { connected: false, error: null, retry_at: 0, heard_at: 0 };
 
@@ -34,7 +34,8 @@ export function follow(key, paths, listener) {
     wanted_changed = setTimeout(() => running && differs() && open(), 60);
 }
 
-export function start() {
+export function start({ with_metrics }) {
+    silence_ms = with_metrics ? 3000 : 20000;
     running = true;
     failures = 0;
     state.heard_at = Date.now(); // the server has just answered whoami
@@ -73,7 +74,7 @@ async function open() {
     const mine = { abort: new AbortController(), paths: wanted() };
     current = mine;
     const timeOut = () => mine.abort.abort(new Error('the event stream timed out'));
-    let watchdog = setTimeout(timeOut, SILENCE_MS);
+    let watchdog = setTimeout(timeOut, silence_ms);
     try {
         const response = await fetch(address('/api/v1/events', { path: [...mine.paths] }), {
             headers: headers(),
@@ -88,9 +89,9 @@ async function open() {
         for (const path of mine.paths) dispatch({ path, type: 'resync' });
         await readEvents(response.body, (event, data) => {
             clearTimeout(watchdog);
-            watchdog = setTimeout(timeOut, SILENCE_MS);
+            watchdog = setTimeout(timeOut, silence_ms);
             state.heard_at = Date.now();
-            if (current === mine) handleEvent(event, data);
+            if (current === mine && data) handleEvent(event, data);
         });
         throw new Error('the server closed the stream');
     } catch (error) {
@@ -147,7 +148,7 @@ async function readEvents(body, listener) {
                     .map((line) => line.slice(name.length + 1).replace(/^ /, ''))
                     .join('\n');
             const data = field('data');
-            if (data) listener(field('event') || 'message', JSON.parse(data));
+            listener(field('event') || 'message', data ? JSON.parse(data) : null);
         }
     }
 }

@@ -3,7 +3,7 @@
 
 import { get } from './api.js';
 import { clientsOf, logins, namedSession } from './clients.js';
-import { badge, breakable, empty, errorBox, flash, h, loading } from './dom.js';
+import { arrange, badge, breakable, empty, errorBox, flash, h, loading, patch } from './dom.js';
 import { ago, count, duration, nodeLink, time } from './format.js';
 import * as live from './live.js';
 import { navigate } from './navigation.js';
@@ -11,7 +11,6 @@ import { poll, throttled } from './poll.js';
 import { ALL, MissingNote, serverMark, sessionAnchor } from './servers.js';
 import { icon } from './svg.js';
 
-const AGES_MS = 10_000; // how often an unchanged lock is drawn again, for its ages
 const WAITING_SHOWN = 40;
 const QUEUED_SHOWN = 3; // of a queue, whose length matters more than its entries
 // Curator, go-zookeeper, zabd's client and the HTTP API all write these names, so they do not tell who took a lock.
@@ -41,7 +40,7 @@ export function open(shell, route) {
     const missing = new MissingNote();
     const rings = h('div');
     const field = h('input', { type: 'text', value: below, 'aria-label': 'Below', spellcheck: 'false' });
-    const cards = new Map(); // key -> {element, signature}
+    let cards = new Map(); // key -> {element, holders}
     const soon = throttled(250, () => reading.now());
     const reading = poll(4000, async (signal) => {
         try {
@@ -49,7 +48,7 @@ export function open(shell, route) {
             trouble.replaceChildren();
             draw(answer);
         } catch (error) {
-            if (!signal.aborted) trouble.replaceChildren(errorBox(error, () => reading.now()));
+            if (!signal.aborted) patch(trouble, errorBox(error, () => reading.now()));
         }
     });
     const draw = (answer) => {
@@ -58,28 +57,15 @@ export function open(shell, route) {
         const advice = answer.hidden_by_acls ? '; ACLs hide others' : '; choose a path further down';
         total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : advice}`;
         missing.show(answer.missing);
-        rings.replaceChildren(...waitCycles(answer));
+        patch(rings, waitCycles(answer));
         live.follow(
             'locks',
             locks.slice(0, 45).map((lock) => lock.path),
             soon,
         );
-        const kept = new Map();
-        for (const lock of locks) {
-            const key = `${lock.layout} ${lock.kind} ${lock.path}`; // contenders of two layouts may share a path
-            const before = cards.get(key);
-            const signature = JSON.stringify([lock, Math.floor(Date.now() / AGES_MS)]);
-            const card = before?.signature === signature ? before : { signature, element: drawLock(lock, before) };
-            card.holders = lock.holders.map((one) => one.path);
-            kept.set(key, card);
-        }
-        cards.clear();
-        kept.forEach((card, key) => cards.set(key, card));
-        list.replaceChildren(
-            ...(locks.length
-                ? [...kept.values()].map((card) => card.element)
-                : [noLocks(answer, below)]),
-        );
+        const keyOf = (lock) => `${lock.layout} ${lock.kind} ${lock.path}`; // contenders of two layouts may share a path
+        cards = new Map(locks.map((lock) => [keyOf(lock), drawLock(lock, cards.get(keyOf(lock)))]));
+        arrange(list, locks.length ? [...cards.values()].map((card) => card.element) : [noLocks(answer, below)]);
     };
     shell.setAddress('/api/v1/locks', { ...ALL, below });
     shell.view.replaceChildren(
@@ -147,9 +133,9 @@ const more = (shown, total) => (total > shown.length ? h('li.place.rest', `and $
 
 function drawLock(lock, before) {
     const waiting = lock.waiting.slice(0, lock.kind === 'queue' ? QUEUED_SHOWN : WAITING_SHOWN);
-    const element = h(
-        'section.lock',
-        { 'aria-label': lock.path, data: { path: lock.path } },
+    const element = before?.element ?? h('section.lock', { 'aria-label': lock.path, data: { path: lock.path } });
+    patch(
+        element,
         h(
             'header',
             h('a.name', { href: nodeLink(lock.path) }, breakable(lock.path)),
@@ -168,10 +154,9 @@ function drawLock(lock, before) {
             more(waiting, lock.waiting_total),
         ),
     );
-    if (before && before.holders.join() !== lock.holders.map((one) => one.path).join()) {
-        element.querySelectorAll('.holder').forEach(flash);
-    }
-    return element;
+    const holders = lock.holders.map((one) => one.path).join();
+    if (before && before.holders !== holders) element.querySelectorAll('.holder').forEach(flash);
+    return { element, holders };
 }
 
 function place(entry, kind, role) {

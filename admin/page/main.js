@@ -5,17 +5,18 @@
 
 import * as api from './api.js';
 import { errorBox, h, loading, rememberFocus } from './dom.js';
-import { useDraftsOf } from './drafts.js';
+import { discardAllDrafts, ownDrafts, useDraftsOf } from './drafts.js';
 import { nodeLink } from './format.js';
 import { whoami } from './head_start.js';
 import { keys, showHelp } from './keys.js';
 import * as live from './live.js';
-import { note } from './dialog.js';
+import { confirmAction, note } from './dialog.js';
 import { navigate } from './navigation.js';
-import { Shell, VIEWS } from './shell.js';
+import { Shell } from './shell.js';
 import { signIn } from './signin.js';
 import * as audit from './audit.js';
 import * as charts from './charts.js';
+import * as credentials from './credentials.js';
 import * as ensemble from './ensemble.js';
 import * as limits from './limits.js';
 import * as locks from './locks.js';
@@ -24,10 +25,13 @@ import * as search from './search.js';
 import * as session from './session.js';
 import * as sessions from './sessions.js';
 import * as settings from './settings.js';
+import * as tenants from './tenants.js';
 import * as tree from './tree_view.js';
 import * as watches from './watches.js';
 
-const modules = { overview, tree, search, sessions, session, watches, locks, ensemble, charts, limits, audit, settings };
+const modules = {
+    overview, tree, search, sessions, session, watches, locks, ensemble, charts, tenants, limits, credentials, audit, settings,
+};
 const shell = new Shell({ search: searchFor, help: showHelp, signIn: offerToSignIn, signOut });
 let who = null;
 let opened = null; // {name, view}
@@ -45,7 +49,7 @@ function route() {
         }
     });
     return {
-        view: view || 'overview',
+        view: view || shell.home,
         path: `/${decoded.filter(Boolean).join('/')}`,
         query: new URLSearchParams(query ?? ''),
     };
@@ -55,8 +59,9 @@ function show() {
     if (!who) return;
     const to = route();
     const module = modules[to.view];
-    if (!module) {
-        location.replace('#/overview');
+    const offered = shell.viewOf(to.view);
+    if (!offered) {
+        location.replace(`#/${shell.home}`);
         return;
     }
     for (const dialog of document.querySelectorAll('dialog')) dialog.close(); // it belongs to the former route
@@ -67,8 +72,7 @@ function show() {
     opened?.view.close();
     shell.view.replaceChildren();
     shell.view.className = `view-${to.view}`;
-    const title = VIEWS.find((one) => one.name === to.view)?.title ?? 'Session';
-    document.title = `${title} · ${location.host}`;
+    document.title = `${offered.title} · ${location.host}`;
     opened = { name: to.view, view: module.open(shell, to, who) };
     restoreFocus?.();
 }
@@ -83,17 +87,17 @@ async function begin() {
         else if (error.status !== 401) document.body.replaceChildren(h('div.start', errorBox(error, begin)));
         return;
     }
-    if (who.role === 'application') return askForCredentials(new Error('this page needs the role reader or operator'));
+    Object.assign(who, { operator: who.role === 'operator', team: who.role === 'application' });
     asking = false;
     useDraftsOf(who);
     shell.setWho(who);
     document.body.replaceChildren(shell.element);
-    shell.health.start(); // first, so that it gets a connection that is open already
-    live.start();
+    if (!who.team) shell.health.start(); // first, so that it gets a connection that is open already
+    live.start({ with_metrics: !who.team });
     show();
 }
 
-function askForCredentials(error) {
+async function askForCredentials(error) {
     if (asking) return;
     asking = true;
     end();
@@ -104,7 +108,9 @@ function askForCredentials(error) {
         asking = false;
         begin();
     };
-    document.body.replaceChildren(signIn(wrong, retry, { hint }));
+    document.body.replaceChildren(h('div.start', loading()));
+    const is_open = wrong && (await whoami().catch(() => false));
+    document.body.replaceChildren(signIn(wrong, retry, { goBack: is_open ? retry : null, hint }));
 }
 
 /// If reading needs no credentials, users open the form themselves to get write access.
@@ -122,10 +128,15 @@ function end() {
     shell.health.stop();
 }
 
-function signOut() {
+/// Loading the page again leaves nothing of this user in its memory.
+async function signOut() {
+    const lost = h('p', `Your unsaved drafts are discarded: ${ownDrafts().map((draft) => draft.title).join(', ')}.`);
+    if (ownDrafts().length > 0 && !(await confirmAction('Sign out', lost, { button: 'Sign out', act: () => true }))) return;
     end();
     api.forget();
-    begin();
+    discardAllDrafts();
+    history.replaceState(null, '', location.pathname);
+    location.reload();
 }
 
 /// Spaces count, because a name may begin or end with one.

@@ -7,3 +7,9 @@ export function navigate(link) {
     history.pushState(null, '', link);
     dispatchEvent(new HashChangeEvent('hashchange'));
 }
+
+/// Keeps a field's text in the browser's history, so that it is there again after going back.
+export function keepInHistory(name, field) {
+    field.value = history.state?.[name] ?? field.value;
+    field.addEventListener('input', () => history.replaceState({ ...history.state, [name]: field.value }, ''));
+}

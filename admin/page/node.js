@@ -18,6 +18,7 @@ import { createChild, deleteNode } from './writes.js';
 import { fillStat } from './node_stat.js';
 
 const REFRESH_MS = 300;
+const DATA_MAX = 64 << 20;
 // The stat of a node that the user may not read.
 const UNKNOWN = {
     version: null,
@@ -51,6 +52,7 @@ export class NodePanel {
     open(path) {
         this.path = path;
         this.format = 'auto';
+        this.data_max = undefined; // the server's default
         this.node = null;
         this.missing = false;
         this.#early_keys = ['e', '/']; // each opens a field for the text that follows
@@ -102,11 +104,11 @@ export class NodePanel {
 
     async #read() {
         const path = this.path;
-        const wanted = this.format;
+        const { format: wanted, data_max } = this;
         const format = wanted === 'gzip' ? 'hex' : wanted;
         try {
-            const node = await get(treeAddress(path), { format, limit: 1 });
-            if (path !== this.path || wanted !== this.format) return; // a newer request is running
+            const node = await get(treeAddress(path), { format, limit: 1, data_max });
+            if (path !== this.path || wanted !== this.format || data_max !== this.data_max) return; // a newer request is running
             this.#early_keys = null;
             node.stat ??= UNKNOWN;
             if (this.node && this.node.stat.czxid === node.stat.czxid) this.#update(node);
@@ -257,7 +259,7 @@ export class NodePanel {
             badge(node.kind, `kind-${node.kind}`),
             node.ttl_ms ? badge(`ttl ${duration(node.ttl_ms)}`) : '',
         );
-        const same_data = before?.stat.mzxid === node.stat.mzxid && this.filled === this.format;
+        const same_data = before?.stat.mzxid === node.stat.mzxid && this.filled === `${this.format} ${this.data_max}`;
         if (!same_data) this.#fillData();
         this.#orderPanels();
         fillStat(this.stat, node, Boolean(before));
@@ -278,7 +280,7 @@ export class NodePanel {
 
     #fillData() {
         const { data } = this.node;
-        this.filled = this.format;
+        this.filled = `${this.format} ${this.data_max}`;
         const formats = isGzip(data) || this.format === 'gzip' ? [...FORMATS, 'gzip'] : FORMATS;
         this.data_tools.replaceChildren(
             ...formats.map((format) =>
@@ -297,9 +299,14 @@ export class NodePanel {
             this.data.replaceChildren(h('p.quiet', 'You may not read this node.'));
             return;
         }
+        const click = () => {
+            this.data_max = DATA_MAX;
+            this.#read();
+        };
+        const all = h('button.link', { type: 'button', on: { click } }, 'Show all');
         this.data.replaceChildren(
             dataView(data),
-            data?.truncated ? h('p.hint', `Only the first part is shown; the data has ${bytes(data.size)}.`) : '',
+            data?.truncated ? h('p.hint', `Only the first part is shown; the data has ${bytes(data.size)}. `, all) : '',
         );
         if (this.format === 'gzip') {
             const still = () => this.node?.data === data && this.format === 'gzip';

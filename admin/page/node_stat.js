@@ -1,6 +1,6 @@
 // Shows a node's stat, and defines the table of its children.
 
-import { breakable, flash, h } from './dom.js';
+import { breakable, flash, h, patch } from './dom.js';
 import { ago, bytes, count, nodeLink, sessionLink, shortTime, time, zxidWords } from './format.js';
 
 /// Fills the list. With `same_node`, values that changed since the last call are highlighted.
@@ -25,8 +25,9 @@ export function fillStat(list, { stat, session }, same_node) {
     const old = new Map(
         [...list.children].filter((one) => one.tagName === 'DD').map((one) => [one.dataset.of, one.dataset.is]),
     );
-    list.replaceChildren(
-        ...rows.flatMap(([name, value, title]) => {
+    patch(
+        list,
+        rows.flatMap(([name, value, title]) => {
             const cell = h('dd', { data: { of: name } }, value);
             cell.dataset.is = value instanceof Node && value.dataset.is ? value.dataset.is : cell.textContent;
             if (same_node && old.get(name) !== cell.dataset.is) flash(cell);

@@ -6,7 +6,7 @@ import { get } from './api.js';
 import { Chart } from './chart.js';
 import { LATENCY, OPERATIONS } from './charts.js';
 import { clientsOf, namedSession } from './clients.js';
-import { badge, breakable, errorBox, h, loading, meter, panel } from './dom.js';
+import { badge, breakable, errorBox, h, loading, meter, panel, patch } from './dom.js';
 import { addressOf, downSince, fsyncOf, lagOf, latencyOf, stateBadge, stateOf, unknown } from './ensemble.js';
 import { ago, bytes, count, shortTime, time } from './format.js';
 import { lost } from './health.js';
@@ -78,13 +78,13 @@ class Part {
     element = [this.#trouble, this.#body];
 
     show(content) {
-        showIfChanged(this.#body, content);
+        patch(this.#body, content);
         this.#trouble.replaceChildren();
     }
 
     fail(error, retry) {
         this.#body.querySelector('.loading')?.remove();
-        showIfChanged(this.#trouble, errorBox(error, retry));
+        patch(this.#trouble, errorBox(error, retry));
     }
 
     /// Shows the elements that `read(signal)` returns, until the returned function is called.
@@ -98,11 +98,6 @@ class Part {
         });
         return reading.stop;
     }
-}
-
-/// Keeps equal content in place, so that the focus and the user's text selection survive.
-function showIfChanged(box, content) {
-    if (!content.isEqualNode(box.firstChild)) box.replaceChildren(content);
 }
 
 /// The verdict, and all that needs attention.
@@ -128,7 +123,7 @@ class HealthSummary {
             h('ul.warnings', { 'aria-label': 'Warnings' }, warnings.map((text) => h('li', link('#/ensemble', text)))),
             cycles.map((cycle) => cycle.cloneNode(true)),
         );
-        showIfChanged(this.element, summary);
+        patch(this.element, summary);
     }
 }
 
@@ -188,9 +183,14 @@ function lastBackup(servers) {
     const last = servers.reduce((one, other) => (takenAt(other) > takenAt(one) ? other : one));
     const at = takenAt(last);
     const silent = servers.filter((server) => !server.vitals).map(serverName);
+    const unfinished = servers.filter((server) => server.unfinished_backup_ms > at);
     return [
-        at ? h('span', { title: time(at) }, ago(at), h('span.quiet', ` from ${serverName(last)}`)) : 'none recorded',
-        silent.length > 0 && h('p.hint', `unknown for ${silent.join(', ')}`),
+        at > 0 && h('span', { title: time(at) }, ago(at), h('span.quiet', ` from ${serverName(last)}`)),
+        at === 0 && (silent.length > 0 ? 'unknown' : 'none recorded'),
+        unfinished.map((server) =>
+            h('p.bad', `A backup that began ${ago(server.unfinished_backup_ms)} at ${serverName(server)} has failed, or still runs.`),
+        ),
+        silent.length > 0 && h('p.hint', `no answer from ${silent.join(', ')}, which may have a newer one`),
     ];
 }
 

@@ -1,7 +1,7 @@
 // A list that is loaded page by page. While it is shown, all loaded entries are read again at intervals.
 
 import { get } from './api.js';
-import { errorBox, h, loading } from './dom.js';
+import { errorBox, h, loading, patch } from './dom.js';
 import { count } from './format.js';
 import { poll } from './poll.js';
 
@@ -37,7 +37,7 @@ export class Paged {
             else [this.shown, this.next] = [fresh, answer.next];
             this.#draw(answer);
         } catch (error) {
-            if (!signal.aborted) this.status.replaceChildren(errorBox(error, () => this.now()));
+            if (!signal.aborted) patch(this.status, errorBox(error, () => this.now()));
         }
     }
 
@@ -55,7 +55,8 @@ export class Paged {
     #draw(answer) {
         this.draw(this.shown, answer);
         const of = this.total(answer) === undefined ? '' : ` of ${count(this.total(answer))}`;
-        this.status.replaceChildren(
+        patch(
+            this.status,
             this.next
                 ? h(
                       'button.link',

@@ -4,7 +4,7 @@ import { getSlowly, postSlowly } from './api.js';
 import { formDialog, note } from './dialog.js';
 import { diffView } from './diff.js';
 import { errorBox, h, loading } from './dom.js';
-import { count, nodes, pastAddress, time, undoAddress, zone } from './format.js';
+import { changelogAddress, count, nodes, pastAddress, time, undoAddress, zone } from './format.js';
 import { typedMoment } from './moments.js';
 import { MissingNote, serverMark } from './servers.js';
 import { Table } from './table.js';
@@ -34,9 +34,10 @@ function changesView(past, choose) {
     const missing = new MissingNote();
     missing.show(past.missing, 'No user names');
     return [
-        h('p.hint', `Changes from ${past.zxid} to ${past.zxid_end}: ${total(past.changes_total)}`),
+        h('p.hint', `Changes from ${past.zxid ?? past.zxid_begin} to ${past.zxid_end}: ${total(past.changes_total)}`),
         table('Changes', columns, shown),
         missing.element,
+        ...(past.gaps ?? []).map(({ after, up_to }) => h('p.notice', `The changes after ${after} up to ${up_to} are unknown.`)),
     ];
 }
 
@@ -62,8 +63,9 @@ function differencesView(past) {
 }
 
 /// Names the point in time that the dialog shows, which is the target of "Revert".
-function momentView({ ms }, { archive_begin_ms }) {
-    if (archive_begin_ms !== null) return h('p', `As of ${time(archive_begin_ms)}, where the archive begins`);
+function momentView({ ms }, { archive_begin_ms, limited_by, begin_ms }) {
+    if (limited_by === 'log' && begin_ms) return h('p', `Since ${time(begin_ms)}, where the server’s log begins`);
+    if (archive_begin_ms) return h('p', `As of ${time(archive_begin_ms)}, where the archive begins`);
     return ms === undefined ? '' : h('p', `As of ${time(ms, ms % 1000 !== 0)}`);
 }
 
@@ -84,7 +86,10 @@ export function showHistory(path) {
         view.replaceChildren(loading('Loading the change log'));
         try {
             const moment = typedMoment(at);
-            const past = await getSlowly(pastAddress(path), { at: moment.at, grouped: true });
+            // A list of changes needs only the log. An earlier state needs the archive too.
+            const past = await (moment.at
+                ? getSlowly(pastAddress(path), { at: moment.at, grouped: true })
+                : getSlowly(changelogAddress(path), { since: '1h', limit: ROWS }));
             if (at !== field.value) return;
             shown = { at, past };
             view.replaceChildren(momentView(moment, past), ...changesView(past, load));

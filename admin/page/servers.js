@@ -1,7 +1,5 @@
 // Pieces for the views that show the clients of all members.
 
-import { remove } from './api.js';
-import { confirmAction, note } from './dialog.js';
 import { badge, breakable, h } from './dom.js';
 import { nodeLink, sessionLink } from './format.js';
 
@@ -33,17 +31,6 @@ export const pathAnchor = (path) =>
     path.endsWith(HIDDEN_REST)
         ? h('span.name.quiet', { title: 'An ACL hides the rest of this path, or has been deleted with it' }, breakable(path))
         : h('a.name', { href: nodeLink(path) }, breakable(path));
-
-/// Resolves to true if the user has confirmed and the session is closed.
-export async function closeSession(id) {
-    const closed = await confirmAction(
-        `Close session ${id}`,
-        h('p', 'Its ephemeral nodes are deleted, and its client is told that the session has expired.'),
-        { button: 'Close session', act: () => remove(`/api/v1/sessions/${encodeURIComponent(id)}`) },
-    );
-    if (closed) note(`Closed ${id}`);
-    return Boolean(closed);
-}
 
 /// Buttons of which one is pressed. `options` are pairs of a value and its title.
 export const segments = (label, options, value, choose) =>

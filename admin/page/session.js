@@ -1,12 +1,12 @@
 // The view of one session: its client, locks, ephemeral nodes and watches.
 
 import { get } from './api.js';
-import { clientsOf, namedSession } from './clients.js';
-import { badge, breakable, copyButton, empty, errorBox, h, loading, panel } from './dom.js';
+import { clientsOf, closeSession, namedSession } from './clients.js';
+import { badge, breakable, copyButton, empty, errorBox, h, loading, panel, patch } from './dom.js';
 import { count, duration, time } from './format.js';
 import { lockLink } from './locks.js';
 import { poll } from './poll.js';
-import { ALL, closeSession, MissingNote, pathAnchor, serverMark } from './servers.js';
+import { ALL, MissingNote, pathAnchor, serverMark } from './servers.js';
 import { since, where } from './sessions.js';
 
 export function open(shell, route, who) {
@@ -16,7 +16,7 @@ export function open(shell, route, who) {
     const name = h('span', namedSession(id));
     const trouble = h('div');
     const missing = new MissingNote();
-    const close = () => closeSession(id).then(() => reading.now());
+    const close = () => closeSession(id, client).then(() => reading.now());
     const button = h('button.danger-quiet', { type: 'button', on: { click: close } }, 'Close session');
     shell.setAddress(address, ALL);
     shell.view.replaceChildren(
@@ -27,14 +27,14 @@ export function open(shell, route, who) {
                 h('h1', h('a', { href: '#/sessions' }, 'Sessions'), ' / ', name),
                 copyButton('Copy the id', id),
                 h('span.grow'),
-                who.can_write ? button : null,
+                who.operator ? button : null,
             ),
             trouble,
             missing.element,
             body,
         ),
     );
-    let last = '';
+    let client; // as last read
     const reading = poll(3000, async (signal) => {
         try {
             const [session, locks] = await Promise.all([
@@ -45,12 +45,9 @@ export function open(shell, route, who) {
             session.label = clientsOf(locks.locks ?? []).get(session.id)?.label;
             missing.show(session.missing);
             trouble.replaceChildren();
-            const { last_activity_ms: _, received: __, sent: ___, ...steady } = session;
-            if (JSON.stringify(steady) !== last) {
-                name.replaceChildren(namedSession(id, session));
-                body.replaceChildren(detail(session));
-            }
-            last = JSON.stringify(steady);
+            client = session;
+            patch(name, namedSession(id, session));
+            patch(body, detail(session));
         } catch (error) {
             if (signal.aborted) return;
             if (error.status === 404) {
@@ -63,7 +60,7 @@ export function open(shell, route, who) {
                     ),
                 );
             } else {
-                trouble.replaceChildren(errorBox(error, () => reading.now()));
+                patch(trouble, errorBox(error, () => reading.now()));
             }
         }
     });

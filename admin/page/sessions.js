@@ -5,6 +5,7 @@ import { clientName, clientsOf, logins, namedSession } from './clients.js';
 import { breakable, empty, h } from './dom.js';
 import { count, duration } from './format.js';
 import { readLocks } from './locks.js';
+import { keepInHistory } from './navigation.js';
 import { Paged } from './paged.js';
 import { poll, throttled } from './poll.js';
 import { ALL, MissingNote, serverColumn } from './servers.js';
@@ -53,6 +54,7 @@ export function open(shell, route) {
         'aria-label': 'Filter',
         spellcheck: 'false',
     });
+    keepInHistory('sessions', filter);
     let list = null;
     let clients = new Map(); // of locks, for their labels
     let paged = null; // what the list has read: {sessions, answer}

@@ -86,7 +86,7 @@ function configTable({ file, settings }) {
 }
 
 function levelChoice({ level }, who) {
-    if (!who.can_write) return h('p', h('code', level));
+    if (!who.operator) return h('p', h('code', level));
     const trouble = h('div');
     const choice = h(
         'select',

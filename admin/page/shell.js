@@ -9,22 +9,29 @@ import { HealthLine } from './health.js';
 import * as live from './live.js';
 import { icon, svg } from './svg.js';
 
-export const VIEWS = [
-    { name: 'overview', title: 'Overview', key: 'v' },
-    { name: 'tree', title: 'Tree', key: 't' },
-    { name: 'search', title: 'Search', key: 'f' },
-    { name: 'sessions', title: 'Sessions', key: 's' },
-    { name: 'watches', title: 'Watches', key: 'w' },
-    { name: 'locks', title: 'Locks', key: 'l' },
-    { name: 'ensemble', title: 'Ensemble', key: 'e' },
-    { name: 'charts', title: 'Load', key: 'c' },
-    { name: 'limits', title: 'Limits', key: 'i' },
-    { name: 'audit', title: 'Audit', key: 'a' },
-    { name: 'settings', title: 'Settings', key: 'o' },
+const EVERYBODY = ['operator', 'reader', 'application'];
+const VIEWERS = ['operator', 'reader'];
+const VIEWS = [
+    { name: 'overview', title: 'Overview', key: 'v', roles: VIEWERS },
+    { name: 'tenants', title: 'Tenants', key: 'n', roles: EVERYBODY },
+    { name: 'tree', title: 'Tree', key: 't', roles: EVERYBODY },
+    { name: 'search', title: 'Search', key: 'f', roles: EVERYBODY },
+    { name: 'sessions', title: 'Sessions', key: 's', roles: EVERYBODY },
+    { name: 'watches', title: 'Watches', key: 'w', roles: VIEWERS },
+    { name: 'locks', title: 'Locks', key: 'l', roles: EVERYBODY },
+    { name: 'ensemble', title: 'Ensemble', key: 'e', roles: VIEWERS },
+    { name: 'charts', title: 'Load', key: 'c', roles: VIEWERS },
+    { name: 'limits', title: 'Limits', key: 'i', roles: VIEWERS },
+    { name: 'credentials', title: 'Credentials', key: 'r', roles: ['operator'] },
+    { name: 'audit', title: 'Audit', key: 'a', roles: EVERYBODY },
+    { name: 'settings', title: 'Settings', key: 'o', roles: VIEWERS },
 ];
 const SPARK_POINTS = 60;
 
 export class Shell {
+    /// Those that the user's role may open.
+    views = [];
+
     constructor({ search, help, signIn, signOut }) {
         this.view = h('main', { id: 'view', tabindex: '-1' });
         this.search = h('input', {
@@ -51,14 +58,7 @@ export class Shell {
             completePaths(this.search),
             h('kbd', '/'),
         );
-        this.links = VIEWS.map((view) =>
-            h(
-                'a',
-                { href: `#/${view.name}`, data: { view: view.name }, title: `g ${view.key}` },
-                icon(view.name),
-                h('span', view.title),
-            ),
-        );
+        this.nav = h('nav', { 'aria-label': 'Views' });
         this.server = h('div.server');
         this.who = h('div.who');
         this.health = new HealthLine();
@@ -69,12 +69,7 @@ export class Shell {
         this.signOut = signOut;
         this.element = h(
             'div.shell',
-            h(
-                'nav',
-                { 'aria-label': 'Views' },
-                h('a.brand', { href: '#/overview' }, h('span.mark'), h('span', 'zabd')),
-                this.links,
-            ),
+            this.nav,
             h(
                 'header.top',
                 this.server,
@@ -84,7 +79,7 @@ export class Shell {
                     'div.top-tools',
                     this.who,
                     iconButton('sun', 'Switch between light and dark', switchTheme, { data: { theme: 'switch' } }),
-                    iconButton('help', 'Keyboard (?)', help),
+                    iconButton('help', 'Keyboard (?)', () => help(this.views)),
                 ),
             ),
             this.health.element,
@@ -95,10 +90,19 @@ export class Shell {
         live.on('server', (metrics) => this.#serve(metrics));
     }
 
+    get home() {
+        return this.views[0].name;
+    }
+
+    /// Undefined if there is no such view for this user.
+    viewOf(name) {
+        return this.views.find((view) => view.name === (name === 'session' ? 'sessions' : name));
+    }
+
     mark(view) {
-        const name = { session: 'sessions' }[view] ?? view;
+        const { name } = this.viewOf(view);
         if (name !== 'search') this.search.value = '';
-        for (const link of this.links) {
+        for (const link of this.nav.querySelectorAll('[data-view]')) {
             if (link.dataset.view === name) {
                 link.setAttribute('aria-current', 'page');
                 link.scrollIntoView({ block: 'nearest', inline: 'nearest' });
@@ -120,16 +124,23 @@ export class Shell {
     }
 
     setWho(who) {
-        const role = who.can_write ? 'operator' : 'read-only';
+        this.views = VIEWS.filter((view) => view.roles.includes(who.role));
+        const link = ({ name, key, title }) =>
+            h('a', { href: `#/${name}`, data: { view: name }, title: `g ${key}` }, icon(name), h('span', title));
+        const brand = h('a.brand', { href: `#/${this.home}` }, h('span.mark'), h('span', 'zabd'));
+        this.nav.replaceChildren(brand, ...this.views.map(link));
+        this.server.hidden = who.team;
+        const role = who.operator ? 'operator' : who.team ? 'team' : 'read-only';
         const known = credentials();
-        const why = known
+        const named = known || who.user !== 'anonymous'; // a certificate needs no signing in
+        const why = named
             ? `Signed in as ${who.user}`
             : who.credentials_configured
               ? 'Reading needs no credentials; sign in to make changes'
               : 'No credentials are configured, so nobody can write: set zabd.admin.operatorToken';
         this.who.replaceChildren(
             h('span.role', { class: who.can_write ? 'can-write' : '', title: why }, role),
-            known ? h('span.user', who.user) : '',
+            named ? h('span.user', who.user) : '',
             known ? iconButton('out', 'Sign out', this.signOut) : '',
             !known && who.credentials_configured ? iconButton('in', 'Sign in', this.signIn) : '',
         );

@@ -1,7 +1,8 @@
 // A table that is updated in place. Rows are identified by a key, so that focus, selection and scroll position survive.
 
-import { breakable, h } from './dom.js';
+import { arrange, breakable, h, patch } from './dom.js';
 
+const blank = (row) => Object.fromEntries(Object.keys(row).map((key) => [key, undefined]));
 const kindOf = (column) => (column.right ? 'right' : column.wide ? 'wide' : '');
 
 /// columns: {title, cell(row) -> node or text, by?(row) -> sort key, right?: align right, wide?: takes the remaining
@@ -14,7 +15,7 @@ export class Table {
         this.key = key;
         this.order = order; // {column, down}, or null: the order of update()
         this.rows = [];
-        this.known = new Map(); // key -> {signature, element}
+        this.known = new Map(); // key -> {signature, element, row}
         this.body = h('tbody');
         this.head = h('tr');
         this.element = h('div.table-box', h('table', { 'aria-label': label }, h('thead', this.head), this.body));
@@ -28,28 +29,23 @@ export class Table {
         for (const row of shown) {
             const key = this.key(row);
             const signature = JSON.stringify(row);
-            const before = this.known.get(key);
-            kept.set(
-                key,
-                before?.signature === signature ? before : { signature, element: this.#draw(row, before?.element) },
-            );
+            const entry = this.known.get(key) ?? { element: h('tr'), row: {} };
+            // The listeners of a cell that stays see the new values.
+            if (entry.signature !== signature) this.#draw(Object.assign(entry.row, blank(entry.row), row), entry.element);
+            kept.set(key, { ...entry, signature });
         }
         this.known = kept;
-        const elements = [...kept.values()].map((one) => one.element);
-        const same =
-            elements.length === this.body.children.length && elements.every((one, i) => one === this.body.children[i]);
-        if (!same) this.body.replaceChildren(...elements);
+        arrange(this.body, [...kept.values()].map((one) => one.element));
     }
 
-    #draw(row, element = h('tr')) {
+    #draw(row, element) {
         const cell = (column) => {
             const title = typeof column.title === 'string' ? column.title : null; // shown in the cell on a phone
             const content = column.cell(row) ?? '–';
             const path = typeof content === 'string' && content.startsWith('/');
             return h('td', { class: kindOf(column), 'data-title': title }, path ? breakable(content) : content);
         };
-        element.replaceChildren(...this.columns.map(cell));
-        return element;
+        patch(element, this.columns.map(cell));
     }
 
     #ordered() {

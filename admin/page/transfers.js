@@ -1,6 +1,6 @@
 // Copy, move, import and export of subtrees.
 
-import { download, fetchLines, get, postSlowly, saveFile } from './api.js';
+import { fetchLines, get, postSlowly, saveFile } from './api.js';
 import { completePaths } from './completion.js';
 import { formDialog, note } from './dialog.js';
 import { h } from './dom.js';
@@ -87,7 +87,7 @@ export function importTree(parent) {
     const { field, ready, element } = targetField('');
     const file = h('input', { type: 'file' });
     file.addEventListener('change', () => {
-        if (file.files[0] && !field.value) field.value = childOf(parent, file.files[0].name.replace(/\.[^.]*$/, ''));
+        if (file.files[0] && !field.value) field.value = childOf(parent, file.files[0].name.replace(/(\.incomplete)?\.[^.]*$/, ''));
     });
     const existing = h(
         'select',
@@ -121,9 +121,16 @@ export function importTree(parent) {
     });
 }
 
-const fileOf = (path) => `${nameOf(path).replace('/', 'root')}.ndjson`;
+function save(path, lines, end) {
+    const incomplete = end.hidden_by_acls;
+    saveFile(lines, end, `${nameOf(path).replace('/', 'root')}${incomplete ? '.incomplete' : ''}.ndjson`);
+    if (incomplete) note(`The export of ${path} is incomplete: ACLs hide nodes or password digests from you`, 'bad');
+}
 
-export const exportTree = (path) => download(treeAddress(path), EXPORTED, fileOf(path));
+export async function exportTree(path) {
+    const { lines, end } = await fetchLines(treeAddress(path), EXPORTED);
+    save(path, [lines], end);
+}
 
 /// Saves what an export of `parent` would be if it had no other children.
 export async function exportChildren(parent, children) {
@@ -132,11 +139,12 @@ export async function exportChildren(parent, children) {
         data_max: DATA_MAX,
     });
     const parts = [`${JSON.stringify({ acl, data, kind, path, session, stat, ttl_ms })}\n`];
-    let total = 1;
+    const total = { end: true, nodes: 1 };
+    if (!stat || acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'))) total.hidden_by_acls = true;
     for (const child of children) {
         const { lines, end } = await fetchLines(treeAddress(child.path), EXPORTED);
         parts.push(lines);
-        total += end.nodes;
+        Object.assign(total, end, { nodes: total.nodes + end.nodes });
     }
-    saveFile(parts, { end: true, nodes: total }, fileOf(parent));
+    save(parent, parts, total);
 }

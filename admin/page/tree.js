@@ -2,7 +2,7 @@
 // events update the rows in place. Arrow keys work as in the ARIA pattern for tree views.
 
 import { get } from './api.js';
-import { breakable, flash, h } from './dom.js';
+import { arrange, breakable, flash, h } from './dom.js';
 import { bytes, childOf, count, isAtOrBelow, nodeLink, parentOf, treeAddress, visible } from './format.js';
 import * as live from './live.js';
 import { throttled } from './poll.js';
@@ -209,11 +209,7 @@ export class Tree {
         const rows = this.#visible();
         if (!rows.some((row) => row.item?.path === this.focused)) this.focused = this.#nearest(rows);
         const held = this.element.contains(document.activeElement) ? document.activeElement : null;
-        const elements = rows.map((row) => (row.item ? this.#row(row) : this.#special(row)));
-        const before = this.element.children;
-        if (elements.length !== before.length || elements.some((element, i) => element !== before[i])) {
-            this.element.replaceChildren(...elements);
-        }
+        arrange(this.element, rows.map((row) => (row.item ? this.#row(row) : this.#special(row))));
         if (held && document.activeElement !== held) this.focus();
         const open = rows
             .filter((row) => row.item && this.branches.get(row.item.path)?.open)

@@ -1,10 +1,11 @@
 // The view of the watches on all members, by path or by session.
 
+import { namedSession, pollClients } from './clients.js';
 import { badge, empty, h } from './dom.js';
 import { count } from './format.js';
 import { navigate } from './navigation.js';
 import { Paged } from './paged.js';
-import { ALL, MissingNote, pathAnchor, segments, serverColumn, serverMark, sessionAnchor } from './servers.js';
+import { ALL, MissingNote, pathAnchor, segments, serverColumn, serverMark } from './servers.js';
 import { Table } from './table.js';
 
 const SHOWN = 20; // in a row
@@ -19,11 +20,11 @@ const BY_PATH = [
         title: 'Sessions',
         wide: true,
         cell: (row) =>
-            flow(row.watchers, row.watchers_total, (one) => h('span', sessionAnchor(one.session), ' ', kinds(one.kinds), ' ', serverMark(one.server))),
+            flow(row.watchers, row.watchers_total, (one) => h('span', namedSession(one.session, one.client), ' ', kinds(one.kinds), ' ', serverMark(one.server))),
     },
 ];
 const BY_SESSION = [
-    { title: 'Session', by: (row) => row.session, cell: (row) => sessionAnchor(row.session) },
+    { title: 'Session', by: (row) => row.session, cell: (row) => namedSession(row.session, row.client) },
     serverColumn,
     { title: 'Watches', right: true, by: (row) => row.watches.length, cell: (row) => `${row.cut ? 'at least ' : ''}${count(row.watches.length)}` },
     {
@@ -47,7 +48,7 @@ function joined(sessions, more) {
 
 export function open(shell, route) {
     const by = route.query.get('by') === 'session' ? 'session' : 'path';
-    const below = route.query.get('below') || '/';
+    const below = route.query.get('below')?.replace(/(?<=[^/])\/$/, '') || '/';
     const parameters = { ...ALL, by, below: below === '/' ? undefined : below };
     const missing = new MissingNote();
     const table = new Table(by === 'path' ? BY_PATH : BY_SESSION, {
@@ -58,6 +59,14 @@ export function open(shell, route) {
     const total = h('span.quiet');
     const go = (change) => navigate(`#/watches?${new URLSearchParams({ by, below, ...change })}`);
     const field = h('input', { type: 'text', value: below, 'aria-label': 'Below', spellcheck: 'false' });
+    let clients = new Map();
+    let rows = [];
+    const named = (one) => ({ ...one, client: clients.get(one.session) });
+    const drawRows = () => table.update(rows.map((row) => (row.watchers ? { ...row, watchers: row.watchers.map(named) } : named(row))));
+    const names = pollClients((known) => {
+        clients = known;
+        drawRows();
+    });
     const list = new Paged({
         path: '/api/v1/watches',
         parameters: () => parameters,
@@ -68,7 +77,8 @@ export function open(shell, route) {
             const rest = answer.complete === false ? '; the list is incomplete' : '';
             total.textContent = `${count(answer.total)} watches${rest}`;
             missing.show(answer.missing);
-            table.update(by === 'path' ? items : joined(items, answer.next));
+            rows = by === 'path' ? items : joined(items, answer.next);
+            drawRows();
             table.element.hidden = items.length === 0;
             nothing.replaceChildren(items.length ? '' : empty('No watches'));
         },
@@ -102,5 +112,5 @@ export function open(shell, route) {
             list.status,
         ),
     );
-    return { close: () => list.stop() };
+    return { close: () => [list, names].forEach((one) => one.stop()) };
 }

@@ -2,12 +2,13 @@
 // the slow requests and the busiest nodes, of all members.
 
 import { get } from './api.js';
-import { logins } from './clients.js';
+import { closeSession, logins, namedSession } from './clients.js';
+import { dialog } from './dialog.js';
 import { breakable, empty, errorBox, h, loading, panel } from './dom.js';
 import { bytes, count, latency, micros, time } from './format.js';
 import { limitClient } from './limits.js';
 import { poll } from './poll.js';
-import { ALL, closeSession, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
+import { ALL, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
 const ROWS = 15;
@@ -28,7 +29,7 @@ const choices = (...names) => names.map((name) => [name, name]);
 export function whySlow(chosen, go, who, showMissing) {
     const verdict = h('p.verdict');
     const again = () => reading.now();
-    const clients = new Listing('Heaviest clients', clientColumns(who, again), clientKey);
+    const clients = new Listing('Heaviest clients', clientColumns(who, again, showPathsOf), clientKey);
     const stages = new Listing('Stages', STAGE_COLUMNS, (row) => row.server);
     const slow = new Listing('Slow requests', SLOW_COLUMNS, (row) => row.key);
     const nodes = new Listing('Busiest nodes', NODE_COLUMNS, (row) => row.path);
@@ -49,10 +50,18 @@ export function whySlow(chosen, go, who, showMissing) {
         const answer = await get('/api/v1/slow-requests', { ...ALL, since_ms, at: chosen.at, limit: ROWS }, signal);
         slow.show(answer.requests.map((row, key) => ({ ...row, key })), answer.total);
     }
-    async function readNodes(signal) {
-        const top = await get('/api/v1/top', { ...ALL, by: chosen.by, limit: ROWS }, signal);
-        const dropped = top.complete ? '' : ' Nodes with little use are not counted.';
-        nodes.show(top.paths, top.total, `Since ${time(top.since_ms)}, regardless of the time range.${dropped}`);
+    async function readNodes(signal, listing = nodes, client = {}) {
+        const { seconds, at, by } = chosen;
+        const top = await get('/api/v1/top', { ...ALL, seconds, at, by, limit: ROWS, ...client }, signal);
+        listing.show(top.paths, top.total, top.complete ? '' : 'Nodes with little use are not counted.');
+    }
+    function showPathsOf(row) {
+        const listing = new Listing('Nodes of this client', NODE_COLUMNS, (one) => one.path);
+        const session = hasSession(row) ? row.session : null;
+        const client = session ? { session } : { address: row.address };
+        readNodes(undefined, listing, { ...client, by: 'bytes' }).catch((error) => listing.fail(error));
+        const name = session ? namedSession(session, row) : `All clients at ${row.address}`;
+        dialog('Busiest nodes of a client', () => h('form.stack', h('p', name), listing.element), 'wide');
     }
     const reading = poll(3000, (signal) => {
         const into = (...listings) => (error) => signal.aborted || listings.forEach((one) => one.fail(error));
@@ -147,11 +156,16 @@ const NODE_COLUMNS = [
     { title: 'Bytes', right: true, cell: (row) => bytes(row.bytes) },
 ];
 
-function clientColumns(who, changed) {
+function clientColumns(who, changed, showPaths) {
     const button = (title, click) => h('button.small', { type: 'button', on: { click } }, title);
     const sessions = (row) => h('a', { href: `#/sessions?${new URLSearchParams({ match: row.address })}` }, count(row.sessions));
     const actions = (row) =>
-        h('span.row-buttons', button('Limit', () => limitClient(row)), hasSession(row) && button('Close', () => closeSession(row.session).then(changed)));
+        h(
+            'span.row-buttons',
+            button('Nodes', () => showPaths(row)),
+            who.operator && button('Limit', () => limitClient(row)),
+            who.operator && hasSession(row) && button('Close', () => closeSession(row.session, row).then(changed)),
+        );
     return [
         { title: 'Session', cell: (row) => (row.session ? sessionAnchor(row.session) : sessions(row)) },
         { title: 'Client', wide: true, cell: (row) => h('span', h('span.mono', row.address), ' ', breakable(logins(row).join(' · '))) },
@@ -163,6 +177,6 @@ function clientColumns(who, changed) {
             right: true,
             cell: (row) => h('span', { title: 'Estimated time on the server’s core thread' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
         },
-        ...(who.can_write ? [{ title: 'Actions', cell: actions }] : []),
+        { title: 'Actions', cell: actions },
     ];
 }

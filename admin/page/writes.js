@@ -4,8 +4,8 @@ import { aclFields } from './acl.js';
 import { get, post, removeSlowly } from './api.js';
 import { DeleteUndo } from './delete_undo.js';
 import { confirmAction, formDialog } from './dialog.js';
-import { h } from './dom.js';
-import { bytes, childOf, count, nameOf, nodes, parentOf, treeAddress, visible } from './format.js';
+import { breakable, h } from './dom.js';
+import { bytes, childOf, count, nameOf, nodes, parentOf, spaced, treeAddress, visible } from './format.js';
 
 const LISTED = 10;
 
@@ -80,7 +80,7 @@ export function deleteNode(node, wrote) {
     };
     if (stat.num_children === 0) {
         const effect = ` and its ${bytes(stat.data_length)} of data will be deleted, if it still has version ${stat.version}.`;
-        const explanation = [h('p', h('code', path), effect), undo.element];
+        const explanation = [h('p', h('code', breakable(path)), effect), undo.element];
         return confirmAction(`Delete ${nameOf(path)}`, explanation, { button: 'Delete', ready, act });
     }
     const size = h('span.quiet', 'Counting the nodes below');
@@ -96,8 +96,8 @@ export function deleteNode(node, wrote) {
         },
     );
     return confirmAction(
-        `Delete ${nameOf(path)} and all nodes below`,
-        h('div.stack', h('p', h('code', path), ' and all nodes below it will be deleted.'), h('p', size), undo.element),
+        `Delete ${spaced(nameOf(path))} and all nodes below`,
+        h('div.stack', h('p', h('code', breakable(path)), ' and all nodes below it will be deleted.'), h('p', size), undo.element),
         { button: 'Delete all', typed: nameOf(path), ready, act },
     );
 }
@@ -110,7 +110,7 @@ export async function deleteChildren(rows, wrote) {
     const rest = [...rows];
     const progress = h('p.quiet', { role: 'status' });
     const line = (row) =>
-        h('li', h('code', row.path), row.num_children > 0 && ` and all below (children: ${count(row.num_children)})`);
+        h('li', h('code', breakable(row.path)), row.num_children > 0 && ` and all below (children: ${count(row.num_children)})`);
     const list = h(
         'ul.plain',
         rows.slice(0, LISTED).map(line),

@@ -18,9 +18,15 @@ export async function order(name, what = {}) {
 }
 
 /// `stage`: what stage.py tells. `at(view, {as, server, url})`: the page of a server, a follower's by default, signed in.
+/// `api(method, route, body)`: a request of the super user.
 /// Whatever the page reports as an error fails the spec, but for refused calls, which specs provoke.
 export const test = base.extend({
     stage: async ({}, use) => use(await order('tell')),
+    api: async ({ request, stage }, use) =>
+        use(async (method, route, data, url = stage.pages[stage.leader]) => {
+            const headers = { Authorization: `Basic ${btoa(stage.super)}`, 'X-Zabd-Request': '1' };
+            return (await request.fetch(`${url}/api/v1/${route}`, { method, headers, data, failOnStatusCode: true })).json();
+        }),
     at: async ({ page, stage }, use) => {
         const errors = [];
         page.on('pageerror', (error) => errors.push(error.stack));
@@ -43,6 +49,8 @@ export const test = base.extend({
 });
 
 export { expect };
+
+export const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 
 export const keep = (page, name) => page.screenshot({ path: path.join(SHOTS, `${name}.png`) });
 

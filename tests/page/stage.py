@@ -31,6 +31,7 @@ import nginx  # noqa: E402
 import timings  # noqa: E402
 import wire  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
+from scenes import Scenes  # noqa: E402
 from waiting import SECONDS  # noqa: E402
 
 CONFIG = {"zabd.holdMs": 1000 * SECONDS, "audit.enable": "true", "reconfigEnabled": "true", **mixed.SETTINGS,
@@ -66,6 +67,7 @@ class Stage:
         self.ensemble = EnsembleWithPages(directory, config={**CONFIG, "zabd.archive.directory": directory,
                                                              "zabd.admin.hosts": PROXY_HOST})
         self._contenders = {}
+        self._scenes = Scenes(directory.parent)
 
     def __enter__(self):
         with contextlib.ExitStack() as ends:
@@ -74,6 +76,7 @@ class Stage:
             self._fill()
             self._serve(ends)
             ends.callback(self._end_contenders)
+            ends.callback(self._scenes.end_scene, {})
             self._ends = ends.pop_all()
         return self
 
@@ -156,6 +159,13 @@ class Stage:
         for waiting in [client.get_children_async("/app/workers", watch=self._ignore) for _ in range(500)]:
             waiting.get(timeout=SECONDS)
         return {"session": hex(client.client_id[0])}
+
+    def watch_below(self, order: dict) -> dict:
+        """A new session at `server` logs in as `name`, and watches the subtree at `path` until the stage ends."""
+        link = self._ends.enter_context(wire.open_session(self.ensemble[order["server"]], timeout_ms=1000 * SECONDS))
+        link.call(wire.Op.AUTH, wire.auth("digest", f"{order['name']}:secret".encode()), xid=wire.XID_AUTH)
+        link.result(wire.Op.ADD_WATCH, wire.add_watch(order["path"], wire.WatchMode.RECURSIVE))
+        return {}
 
     def leave(self, order):
         """The client called `name` closes its session."""
@@ -305,7 +315,9 @@ class Stage:
             def do_POST(self):
                 order = json.loads(self.rfile.read(int(self.headers["Content-Length"])) or b"{}")
                 try:
-                    status, answer = 200, stage.ORDERS[self.path.lstrip("/")](stage, order)
+                    name = self.path.lstrip("/")
+                    own = stage.ORDERS.get(name)
+                    status, answer = 200, own(stage, order) if own else getattr(stage._scenes, name)(order)
                 except Exception as error:         # told to the test, which fails with it
                     status, answer = 500, {"error": repr(error)}
                 body = json.dumps(answer).encode()

@@ -7,9 +7,14 @@ test('the page asks who you are, says when the token is wrong, and forgets on si
     await expect(page.getByRole('form', { name: 'Sign in' })).toBeVisible();
     await expect(page.getByText('operator token is zabd.admin.operatorToken in its configuration')).toBeVisible();
     await keep(page, 'sign-in');
-    await page.getByLabel('Token', { exact: true }).last().fill('wrong');
-    await page.getByRole('button', { name: 'Sign in' }).click();
-    await expect(page.getByRole('alert')).toBeVisible();
+    for (const wrong of ['wrong', `${stage.operator}\u200b`, 'пароль']) {
+        await page.getByLabel('Token', { exact: true }).last().fill(wrong);
+        const refusal = page.waitForResponse((response) => response.status() === 401);
+        await page.getByRole('button', { name: 'Sign in' }).click();
+        await refusal;
+        await expect(page.getByLabel('Token', { exact: true }).last()).toHaveValue('');
+        await expect(page.getByRole('alert')).toContainText(/wrong/);
+    }
     await page.getByLabel('Token', { exact: true }).last().fill(stage.operator);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await expect(data(page)).toContainText('rollout=25');
@@ -51,6 +56,9 @@ test('where everybody may read, who wants to write signs in', async ({ page, sta
     await expect(data(page)).toContainText('rollout=25');
     await expect(page.locator('.role')).toHaveText('read-only');
     await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByLabel('Token', { exact: true }).last().fill('wrong');
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await expect(page.getByRole('alert')).toContainText(/wrong/);
     await page.getByRole('button', { name: 'Continue read-only' }).click();
     await expect(data(page)).toContainText('rollout=25');
     await page.getByRole('button', { name: 'Sign in' }).click();

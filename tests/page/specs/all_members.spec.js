@@ -66,12 +66,17 @@ test('a lock taken over HTTP is not ascribed to Curator', async ({ at, stage, re
 test('the heaviest client stands at the top, and can be limited and closed there', async ({ at, stage }) => {
     const { session } = await order('list_often', { name: 'lister', server: stage.followers[1] });
     const page = await at('watches');
-    await expect(page.getByRole('row', { name: '/app/workers' })).toContainText(session);
+    await expect(page.getByRole('row', { name: '/app/workers' })).toContainText(`digest:lister ${session}`);
     await page.locator('nav a[data-view=charts]').click();
     const top = page.getByRole('table', { name: 'Heaviest clients' }).locator('tbody tr').first();
     await expect(top).toContainText(`${session}127.0.0.1 digest:lister${stage.followers[1]}500`);
     await expect(page.locator('.verdict')).toContainText(/^Slowest: \w+ on server \d/);
     await keep(page, 'load');
+
+    await top.getByRole('button', { name: 'Nodes' }).click();
+    await expect(page.getByRole('table', { name: 'Nodes of this client' }).getByRole('link')).toHaveText(['/app/workers']);
+    await page.keyboard.press('Escape');
+    await expect(page.getByRole('table', { name: 'Busiest nodes' })).toBeVisible();
 
     await top.getByRole('button', { name: 'Limit' }).click();
     await expect(page.getByRole('textbox', { name: 'Rule' })).toHaveValue(/for identity digest:lister$/);
@@ -79,6 +84,7 @@ test('the heaviest client stands at the top, and can be limited and closed there
     await expect(page.getByText('Set the limit digest-lister')).toBeVisible();
     expect((await order('get', { path: '/zookeeper/zabd_limits' })).data).toContain('for identity digest:lister');
     await top.getByRole('button', { name: 'Close' }).click();
+    await expect(page.getByRole('dialog')).toContainText('digest:lister');
     await page.getByRole('button', { name: 'Close session' }).click();
     await expect(page.getByText(`Closed ${session}`)).toBeVisible();
     await order('leave', { name: 'lister' });
@@ -87,6 +93,26 @@ test('the heaviest client stands at the top, and can be limited and closed there
     await page.getByRole('button', { name: 'Show', exact: true }).click();
     await expect(page.locator('.verdict')).toHaveText('There was no write in this time range.');
     await expect(page.getByRole('region', { name: 'Heaviest clients' })).not.toContainText(session);
+    await expect(page.getByRole('region', { name: 'Busiest nodes' })).toContainText('None');
+});
+
+test('the watchers of a node include the recursive ones above it, and a malformed path is an error', async ({ at, stage }) => {
+    await order('watch_below', { path: '/watched', name: 'deep', server: stage.leader });
+    const page = await at('watches?below=/watched/config');
+    await expect(page.getByRole('row', { name: '/watched' })).toContainText(/digest:deep 0x\w+ recursive/);
+    await page.getByLabel('Below').fill('watched');
+    await page.keyboard.press('Enter');
+    await expect(page.getByRole('alert')).toContainText('not a valid path');
+});
+
+test('a limit that is hit at another member is shown', async ({ api, at, stage }) => {
+    await api('PUT', 'limits/slowed', { rule: 'requests=300 for identity digest:slowed' });
+    await order('set', { path: '/written', data: '' });
+    await order('list_often', { name: 'slowed', server: stage.followers[1] });
+    const page = await at('limits');
+    await expect(page.getByRole('region', { name: 'Limits hit' })).toContainText(/requests\d/);
+    await order('leave', { name: 'slowed' });
+    await api('DELETE', 'limits/slowed');
 });
 
 test('a dead server is named, and has not just answered; the charts show it when it is back', async ({ at, page, stage }) => {

@@ -1,8 +1,7 @@
 // Typed text outlives its node, its view, the connection and the credentials.
 
-import { data, expect, keep, order, test } from '../stage.js';
+import { data, expect, keep, order, press, test } from '../stage.js';
 
-const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 const drafts = (page) => page.getByRole('button', { name: /^Drafts/ });
 
 async function typeInto(at, path) {
@@ -19,6 +18,29 @@ async function signIn(page, token) {
     await page.getByLabel('Token', { exact: true }).last().fill(token);
     await press(page, 'Sign in');
 }
+
+async function loseCredentials(page) {
+    await page.route('**/api/v1/ensemble', (route) => route.fulfill({ status: 401 }), { times: 1 });
+    await expect(page.getByRole('form', { name: 'Sign in' })).toBeVisible();
+}
+
+test('signing out leaves no draft, suggestion, path or data', async ({ page, stage }) => {
+    const path = '/drafts/confidential';
+    await order('replace', { path, data: 'confidential' });
+    await page.goto(`${stage.pages[stage.leader]}/#/tree${path}`);
+    await signIn(page, stage.operator);
+    await press(page, 'Edit');
+    await page.getByRole('textbox', { name: `Data of ${path}` }).fill('more confidential');
+    await page.getByLabel('Search nodes, or go to a path').fill('/drafts/conf');
+    await expect(page.locator('.search option')).toHaveAttribute('value', path);
+    await press(page, 'Sign out');
+    await expect(page.getByRole('dialog')).toContainText(`drafts are discarded: Data of ${path}`);
+    await Promise.all([page.waitForEvent('load'), press(page.getByRole('dialog'), 'Sign out')]);
+    expect(await page.evaluate(() => Object.keys(sessionStorage))).toEqual([]);
+    await signIn(page, stage.operator);
+    await expect(page.getByRole('region', { name: 'Health' })).toBeVisible();
+    expect(page.url() + (await page.content())).not.toContain('confidential');
+});
 
 test('the editor keeps text and focus while its node is replaced, hidden and deleted', async ({ at, page }) => {
     const path = '/drafts/node';
@@ -43,7 +65,7 @@ test('the editor keeps text and focus while its node is replaced, hidden and del
     expect((await order('get', { path })).data).toBe('mine!!!!');
 });
 
-test('an edit outlives the view, the connection and signing out, for its author only', async ({ at, page, stage }) => {
+test('an edit outlives the view, the connection and the credentials, for its author only', async ({ at, page, stage }) => {
     const editor = await typeInto(at, '/drafts/away');
     await page.getByRole('link', { name: 'Search' }).click();
     await expect(editor).toBeHidden();
@@ -54,11 +76,11 @@ test('an edit outlives the view, the connection and signing out, for its author 
     await expect(data(page).getByRole('alert')).toContainText('Unreachable');
     await page.unrouteAll();
 
-    await press(page, 'Sign out');
+    await loseCredentials(page);
     await signIn(page, stage.reader);
     await expect(data(page)).toContainText('before');
     await expect(drafts(page)).toBeHidden();
-    await press(page, 'Sign out');
+    await loseCredentials(page);
     await signIn(page, stage.operator);
     await expect(editor).toHaveValue('mine');
     await press(page, 'Cancel');
@@ -104,7 +126,7 @@ test('a dialog resumes from its draft, under the version that it began with', as
 
     await press(page, 'Edit the access control list');
     await press(dialog, 'Add an entry');
-    await dialog.getByLabel('Id', { exact: true }).last().fill('ann:hash');
+    await dialog.getByLabel('Id', { exact: true }).last().fill('ann:7RJfAeIvrl4zdj6sS2fXrQHDvHM=');
     await order('permit', { path, perms: 'ra' });
     await page.reload();
     await expect(page.locator('dd[data-of=aversion]')).toHaveText('1');

@@ -1,7 +1,6 @@
-import { data, expect, keep, order, row, test } from '../stage.js';
+import { data, expect, keep, order, press, row, test } from '../stage.js';
 
 const editor = (page, znode) => page.getByRole('textbox', { name: `Data of ${znode}` });
-const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
 
 test('an edit is reviewed as a difference, then saved', async ({ at }) => {
     await order('set', { path: '/edit/plain', data: 'one\ntwo\nthree\n' });

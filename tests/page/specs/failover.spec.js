@@ -91,12 +91,44 @@ test('a server that hangs: its page says so', async ({ at, stage }) => {
     await expect(healthText(page)).toHaveText('all 3 servers serve');
 });
 
-test('a leader steps down from its page, and the page follows', async ({ at, stage }) => {
-    const page = await at('ensemble', { server: stage.leader });
+test('a leader steps down from a follower’s page, and the page follows', async ({ at, stage }) => {
+    const page = await at('ensemble');
     await page.getByRole('button', { name: 'Step down' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Step down' }).click();
     const card = page.getByRole('region', { name: `Server ${stage.leader}`, exact: true });
     await expect(card).toContainText('follower');
-    await expect(page.getByRole('button', { name: 'Step down' })).toBeHidden();
     expect((await order('tell')).leader).not.toBe(stage.leader);
+});
+
+/// Holds the write until the leader is dead, and lets it go on while there is none.
+const killLeaderDuring = (page, url) =>
+    page.route(url, async (route) => {
+        if (route.request().method() !== 'GET' && !killed) ({ killed } = await order('kill_leader'));
+        await route.continue();
+    });
+
+test('a save goes through while a new leader is elected', async ({ at }) => {
+    const path = '/failover/saved';
+    await order('replace', { path, data: 'before' });
+    const page = await at(`tree${path}`);
+    await killLeaderDuring(page, `**/api/v1/tree${path}`);
+    await page.getByRole('button', { name: 'Edit', exact: true }).click();
+    await page.getByRole('textbox', { name: `Data of ${path}` }).fill('mine');
+    for (const name of ['Review', 'Save']) await page.getByRole('button', { name, exact: true }).click();
+    await expect(page.getByText(`Saved ${path}`)).toBeVisible();
+    await order('tell');
+    expect(await order('get', { path })).toEqual({ data: 'mine', version: 1 });
+});
+
+test('so does an undo', async ({ at }) => {
+    const path = '/failover/undone';
+    await order('set', { path, data: 'precious' });
+    const page = await at(`tree${path}`);
+    await killLeaderDuring(page, `**/api/v1/undo${path}`);
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByRole('button', { name: 'Undo' }).click();
+    await expect(page.getByText(`Restored ${path}`)).toBeVisible();
+    await order('tell');
+    expect((await order('get', { path })).data).toBe('precious');
 });

@@ -31,7 +31,10 @@ const scenes = (session) => ({
     watchers: ['watches?by=session', ELECTION],
     locks: ['locks', CORE],
     ensemble: ['ensemble', 'leader', 'Change members'],
-    charts: ['charts', 'Slowest', 'Limit'],
+    charts: ['charts', 'Slowest', 'Limit', 'Nodes'],
+    tenants: ['tenants', '/clickhouse'],
+    tenant: ['tenants/clickhouse', 'token:reader'],
+    credentials: ['credentials', 'file-token', 'Revoke'],
     limits: ['limits', 'analytics', 'Change'],
     audit: [`audit?path=${ELECTION}`, ELECTION],
     settings: ['settings', 'tickTime', 'Keyboard (?)'],
@@ -46,7 +49,7 @@ async function check(page, name) {
     }
 }
 
-test('in every view, each control can be clicked and no number is cut', async ({ at, page, stage }) => {
+test('in every view, each control can be clicked and no number is cut', async ({ api, at, page, stage }) => {
     test.slow();
     const press = (name) => page.getByRole('button', { name, exact: true }).first().click();
     const go = (address) =>
@@ -57,6 +60,8 @@ test('in every view, each control can be clicked and no number is cut', async ({
     await order('contend', { path: ELECTION, name: 'solr-1' });
     const { session } = await order('contend', { path: ELECTION, name: CORE, server: stage.followers[0] });
     await order('create', { nodes: NODES });
+    const limits = { quota_nodes: 1_000_000, quota_bytes: '100MiB', requests: 20_000 };
+    await api('PUT', 'tenants/clickhouse?confirm=true', { write: ['ip:127.0.0.1', 'token:reader'], limits });
     // Records are written after the answer, and the view Audit searches only once.
     const audit = `${stage.pages[stage.followers[0]]}/api/v1/audit?servers=all&path=${ELECTION}`;
     const headers = { Authorization: `Bearer ${stage.operator}` };
@@ -90,5 +95,6 @@ test('in every view, each control can be clicked and no number is cut', async ({
     await press('Drafts: 1');
     await check(page, 'drafts');
     for (const name of [CORE, 'solr-1']) await order('leave', { name });
+    await api('DELETE', 'tenants/clickhouse?nodes=leave-open');
     for (const path of ['/clickhouse', '/kafka', '/solr']) await order('delete', { path });
 });

@@ -1,6 +1,5 @@
-import { expect, order, test } from '../stage.js';
+import { expect, order, press, test } from '../stage.js';
 
-const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 const stored = async () => (await order('get', { path: '/zookeeper/zabd_limits' })).data;
 
 test('limits are listed, added, changed and removed', async ({ at }) => {
@@ -39,5 +38,5 @@ test('readers over HTTP have a row each, without a session to open or close', as
     await at('charts');
     const rows = page.getByRole('table', { name: 'Heaviest clients' }).locator('tbody tr');
     await expect(rows).toHaveText([/^HTTP192\.0\.2\.1/, /^HTTP192\.0\.2\.2/]);
-    await expect(rows.locator('a, button')).toHaveText(['Limit', 'Limit']);
+    await expect(rows.locator('a, button')).toHaveText(['Nodes', 'Limit', 'Nodes', 'Limit']);
 });

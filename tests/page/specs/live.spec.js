@@ -4,9 +4,14 @@ test('what another client writes appears by itself, in the tree and at the node'
     await order('set', { path: '/live/node', data: 'before' });
     const page = await at('tree/live/node');
     await expect(data(page)).toContainText('before');
+    await page.evaluate(() => {
+        const record = () => (window.flashed ||= Boolean(document.querySelector('dd[data-of=version].flash')));
+        new MutationObserver(record).observe(document.body, { subtree: true, childList: true });
+    });
     await order('set', { path: '/live/node', data: 'after' });
     await expect(data(page)).toContainText('after');
-    await expect(page.getByRole('region', { name: 'Stat' }).locator('dd[data-of=version]')).toHaveClass(/flash/);
+    await expect.poll(() => page.evaluate(() => window.flashed)).toBe(true);
+    await expect(page.locator('.flash')).toHaveCount(0);
     await order('set', { path: '/live/second', data: 'new' });
     await expect(row(page, '/live/second')).toBeVisible();
     await keep(page, 'live');

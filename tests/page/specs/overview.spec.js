@@ -47,7 +47,7 @@ test('warnings and members that are down come with their remedies', async ({ at,
         await expect(part(page, 'Health')).toContainText('one more loss stops writes');
         await expect(part(page, 'Members').getByRole('row', { name: `server ${number}` })).toContainText('unreachable');
         for (const title of ['Fsync', 'Memory', 'Disk']) await expect(cell(page, number, title)).toHaveText('unknown');
-        await expect(part(page, 'Tree and backup')).toContainText(`unknown for server ${number}`);
+        await expect(part(page, 'Tree and backup')).toContainText(`no answer from server ${number}`);
         await keep(page, 'member-down');
     } finally {
         await order('start', { number });

@@ -99,8 +99,12 @@ test('a delete is final only while a hard quota is exceeded', async ({ at }) => 
     await deleteShown(page, 'You can undo this.');
 });
 
-test('a delete is final without an archive, once the log is purged', async ({ at }) => {
+test('without an archive, once the log is purged, recent changes are listed and a delete is final', async ({ at }) => {
     const page = await at('tree/traffic', await order('standalone', { purged: true }));
+    await page.getByRole('button', { name: 'Changes', exact: true }).click();
+    await expect(page.getByRole('table', { name: 'Changes' })).toContainText('setData');
+    await expect(page.getByRole('dialog')).toContainText('where the server’s log begins');
+    await page.keyboard.press('Escape');
     await deleteShown(page, /is final.*set zabd\.archive\.directory/);
     await expect(undoButton(page)).toHaveCount(0);
 });

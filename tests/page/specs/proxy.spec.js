@@ -1,9 +1,7 @@
 // Behind nginx (tests/e2e/nginx.py), under a name that is not loopback: the browser then sends no Sec-Fetch-Site, and
 // lacks what only secure contexts have.
 
-import { data, expect, order, test } from '../stage.js';
-
-const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
+import { data, expect, order, press, test } from '../stage.js';
 
 test('the page works behind nginx, and each sub-path has its own credentials', async ({ page, stage }) => {
     const { url } = await order('proxy', { number: stage.leader });

@@ -2,9 +2,8 @@
 
 import { readFile } from 'node:fs/promises';
 
-import { data, expect, keep, order, row, test } from '../stage.js';
+import { data, expect, keep, order, press, row, test } from '../stage.js';
 
-const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 const names = (page) => page.getByRole('table', { name: 'Children' }).locator('a.name');
 const exists = (path) => order('get', { path }).then(Boolean, () => false);
 
