@@ -89,10 +89,10 @@ def source_texts() -> str:
 
 
 def test_messages_that_are_explained_exist() -> None:
-    """Of a message in docs/troubleshooting.md all counts but the capitals, which stand for what varies."""
+    """Of a message in docs/reference/log-messages.md all counts but the capitals, which stand for what varies."""
     texts = source_texts()
     missing = []
-    page = (ROOT / "docs/troubleshooting.md").read_text()
+    page = (ROOT / "docs/reference/log-messages.md").read_text()
     for table in re.findall(r"^\| message \|.*\n\|.*\n((?:\|.*\n)+)", page, re.MULTILINE):
         for row in table.splitlines():
             for message in re.findall(r"`([^`]+)`", row.split(" | ")[0]):
