@@ -3,7 +3,7 @@
 import { removeSlowly } from './api.js';
 import { confirmAction, note } from './dialog.js';
 import { badge, breakable, h } from './dom.js';
-import { ago, count, time } from './format.js';
+import { count, time } from './format.js';
 import { Paged } from './paged.js';
 import { MissingNote } from './servers.js';
 import { Table } from './table.js';
@@ -15,7 +15,7 @@ const nameOf = ({ name, servers }) => name ?? (servers?.some(Boolean) ? `file of
 
 function lastUse({ connections, last_used_ms: ms }) {
     if (connections > 0) return `now (${count(connections)} connected)`;
-    return ms ? h('span', { title: time(ms) }, ago(ms)) : h('span.quiet', { title: 'Members forget uses when they restart' }, 'none known');
+    return ms ? time(ms) : h('span.quiet', { title: 'Members forget uses when they restart' }, 'none known');
 }
 
 const COLUMNS = [

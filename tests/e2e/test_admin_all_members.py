@@ -6,6 +6,7 @@ import urllib.parse
 
 import pytest
 
+import wire
 from admin_ensemble import AdminEnsemble, session_of
 from bad_disks import BadDiskEnsemble
 from waiting import SECONDS
@@ -139,6 +140,23 @@ def test_audit_and_history_name_the_authors_of_all_members(ensemble, clients):
                                           lambda body: body["changes_total"] == len(authors) - 1)
     assert {change["zxid"]: (change["server"], change["user"]) for change in past["changes"]} == {
         record["zxid"]: (record["server"], record["user"]) for record in records[1:]}
+
+
+def test_the_load_of_a_session_stays_its_own_after_an_operator_has_closed_it(ensemble):
+    with wire.open_session(ensemble[3]) as link:
+        link.call(wire.Op.AUTH, wire.auth("digest", b"flooder:secret"), xid=wire.XID_AUTH)
+        for _ in range(300):
+            link.call(wire.Op.EXISTS, wire.exists("/flooded"))
+        session = ensemble.ask(3, "sessions", match="flooder")["sessions"][0]["id"]
+        assert ensemble.admin(1).http("DELETE", f"/api/v1/sessions/{session}").status == 200
+
+    def row_in(body):
+        return next((row for row in body["clients"] if row["session"] == session and row["requests"] > 300), None)
+
+    row = row_in(ensemble.await_all(2, "load", row_in, limit=1000))
+    assert row["server"] == 3 and "digest:flooder" in row["identities"]
+    paths = ensemble.ask(2, "top", seconds=900, session=session)["paths"]
+    assert [(one["path"], one["reads"]) for one in paths] == [("/flooded", 300)]
 
 
 def test_a_client_that_lists_a_wide_node_stands_at_the_top_also_after_it_has_left(ensemble, clients):

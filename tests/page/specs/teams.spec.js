@@ -24,7 +24,7 @@ test('a credential shows its expiry and last use, and is revoked', async ({ api,
     const row = page.getByRole('row', { name: 'lost-laptop' });
     await expect(row).toContainText(/tokenreaderexpiring\d{4}-.*none known/);
     expect(await status()).toBe(200);
-    await expect(row.locator('[data-title="Last used"]')).toHaveText(/just now|ago/);
+    await expect(row.locator('[data-title="Last used"]')).toHaveText(/^\d{4}-/);
     await keep(page, 'credentials');
     await press(row, 'Revoke');
     await press(page.getByRole('dialog'), 'Revoke');
