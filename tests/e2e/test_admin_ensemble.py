@@ -158,6 +158,7 @@ def test_all_members_say_who_is_missing_and_what_the_next_loss_does(three):
 def test_a_lost_quorum_is_told_with_its_time(three):
     left, *gone = 1, 2, 3
     before = time.time()
+    three.await_overview(left, lambda shown: all(server["vitals"] for server in shown["servers"]))     # it hears them
     three.kill(*gone)
     text = "no quorum: writes are refused, servers 2 and 3 are unreachable"
     await_health(three, "critical", text)

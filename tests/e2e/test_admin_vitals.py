@@ -95,7 +95,7 @@ def test_an_outage_begins_with_the_loss_of_the_quorum_and_not_when_the_leader_gi
         ensemble.await_row(leader, follower, lambda row: row["vitals"])
     for follower in followers:
         getattr(ensemble, strike)(follower)
-    shown = ensemble.await_overview(leader, lambda shown: shown["leader"] is None and shown["health"]["since_ms"])
+    shown = ensemble.await_overview(leader, lambda shown: shown["elections"][0]["leader"] is None)
     last_heard = max(shown["servers"][follower - 1]["down_since_ms"] for follower in followers)
     assert shown["health"]["since_ms"] == last_heard < shown["elections"][0]["at_ms"]
 
