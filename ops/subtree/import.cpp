@@ -126,6 +126,7 @@ bool overwrites(Existing existing, const wire::Stat& found) {
 
 asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, Existing existing, Written& written) {
     written.ephemerals += std::erase_if(nodes, [](const auto& node) { return node.kind == znode::Kind::kEphemeral; });
+    for (const auto& node : nodes) written.acls_without_digests += wire::hides_digests(node.acl) ? 1 : 0;
     if (nodes.empty()) co_return;
     if (written.nodes == 0) co_await catch_up(tree.client, nodes[0].path);
     Importer importer(tree, std::move(nodes), existing, written);

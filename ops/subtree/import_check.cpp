@@ -4,6 +4,7 @@
 #include "client/as_value.hpp"
 #include "wire/hidden_digests.hpp"
 #include "wire/jute.hpp"
+#include "znode/acl_rules.hpp"
 #include "znode/acl_table.hpp"
 #include "znode/path.hpp"
 
@@ -101,16 +102,19 @@ void ImportCheck::require_protection(const ExportedNode& node) const {
         throw Failure{Errc::kInvalidAcl, node.path, std::move(why)};
 }
 
+void ImportCheck::require_digests(const ExportedNode& node, std::string_view otherwise) const {
+    if (options_.incomplete == Incomplete::kAccept || !wire::hides_digests(node.acl)) return;
+    throw Failure{Errc::kInvalidAcl, node.path,
+                  fmt::format("the export lacks the password digests in the ACL of {}, so {}{}", printable(node.path),
+                              otherwise, kIncompleteHint)};
+}
+
 void ImportCheck::note_new(const ExportedNode& node) {
     require_protection(node);
     const auto hash = hash_of_path(node.path);
     if (options_.existing == Existing::kFail && std::ranges::equal_range(paths_, hash).size() > 1)
         throw Failure{Errc::kNodeExists, node.path, fmt::format("the export has {} twice", printable(node.path))};
-    if (options_.incomplete == Incomplete::kRefuse && wire::hides_digests(node.acl))
-        throw Failure{Errc::kInvalidAcl, node.path,
-                      fmt::format("the export lacks the password digests in the ACL of {}, so their users would be "
-                                  "locked out{}",
-                                  printable(node.path), kIncompleteHint)};
+    require_digests(node, "their users would be locked out");
     const auto parent = znode::parent_path(node.path);
     const auto* above = place_of(parent).acl_if_new;
     const auto acls_before = acls_.size();
@@ -139,6 +143,7 @@ asio::awaitable<void> ImportCheck::note_existing(Tree& tree, const ExportedNode&
             trials_.push_back({Action::kSet, {node.path, "", {}}});
         note_size(node, 0);
     }
+    if (znode::redacted(found.acl) != node.acl) require_digests(node, "the node would keep its other ACL");
     if (node.lacks_acl || found.acl == node.acl || wire::hides_digests(node.acl)) co_return;
     const client::VersionOptions never{.version = kNoSuchVersion};  // a server checks the version last
     const auto [error, stat] = co_await tree.client.set_acl(node.path, node.acl, never, kAsValue);

@@ -57,6 +57,7 @@ private:
 
     boost::asio::awaitable<void> begin(Tree& tree);
     void require_protection(const ExportedNode& node) const;
+    void require_digests(const ExportedNode& node, std::string_view otherwise) const;
     void note_new(const ExportedNode& node);
     boost::asio::awaitable<void> note_existing(Tree& tree, const ExportedNode& node, const LookedUp& found);
     void note_size(const ExportedNode& node, std::size_t bytes);

@@ -41,8 +41,15 @@ bool exists(const LookedUp& node, const std::string& effect) {
 }
 
 std::optional<std::string> Written::warning() const {
-    if (acls_kept == 0) return std::nullopt;
-    return fmt::format("{} existing nodes keep their ACLs, because their lines have no \"acl\"", acls_kept);
+    std::string text;
+    if (acls_kept != 0)
+        text = fmt::format("{} existing nodes keep their ACLs, because their lines have no \"acl\"", acls_kept);
+    if (acls_without_digests != 0)
+        text += fmt::format(
+            "{}the export lacks the password digests in the ACLs of {} nodes. Their users are locked out of new nodes, "
+            "and nodes that existed have kept their ACLs",
+            text.empty() ? "" : "; ", acls_without_digests);
+    return text.empty() ? std::nullopt : std::optional(text);
 }
 
 }  // namespace zabd::ops::subtree

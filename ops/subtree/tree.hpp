@@ -51,6 +51,7 @@ struct Written {
     std::size_t ephemerals = 0;                     // left out
     std::size_t acls_kept = 0;                      // by an import that overwrites, because their lines had no ACL
     std::optional<std::string> counters_warning{};  // of a CounterAdvancer
+    std::size_t acls_without_digests = 0;           // of an import
     bool may_be_mixed = false;                      // a copy, as StateReader says
 
     [[nodiscard]] std::optional<std::string> warning() const;

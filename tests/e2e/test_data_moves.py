@@ -210,6 +210,15 @@ def test_an_export_without_its_digests_does_not_lock_the_owner_out(server):
     zabctl(server.address, *owner, "set", "/to", "still mine")
 
 
+def test_an_export_without_its_digests_does_not_pretend_to_close_a_node(server):
+    owner = ("--auth", "digest:bob:secret")
+    zabctl(server.address, *owner, "create", "/to", "", "auth::cdrwa,world:anyone:r")
+    text = zabctl(server.address, "export", "/to", code=9).stdout
+    zabctl(server.address, *owner, "setAcl", "/to", "world:anyone:cdrwa")
+    assert "would keep its other ACL" in imported(server, text, "--existing", "overwrite", code=2)
+    assert "kept their ACLs" in imported(server, text, "--existing", "overwrite", "--incomplete")
+
+
 def test_an_empty_container_stays_unused_so_that_it_is_not_deleted(server):
     assert imported(server, lines(queue("", 9, kind="container"), queue("/empty", 9, kind="container"))) == ""
     assert [next_number(server, path) for path in ("/to", "/to/empty")] == [9, 0]

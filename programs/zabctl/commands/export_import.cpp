@@ -178,7 +178,6 @@ class Import : public Command {
     std::string file_ = "-";
     ops::subtree::ImportOptions options_{.creates_ancestors = true};
     std::size_t batch_ = SIZE_MAX;
-    std::size_t acls_hidden_ = 0;
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
@@ -215,12 +214,6 @@ class Import : public Command {
         if (const auto warning = written.warning()) context.output.warning(*warning);
         if (written.ephemerals != 0)
             context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
-        if (acls_hidden_ != 0) {
-            context.output.message(
-                fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
-                            "matches such an entry, so nodes that existed have kept their ACLs",
-                            acls_hidden_));
-        }
     }
 
     [[nodiscard]] ops::subtree::ExportFile checked_export(ops::subtree::ImportCheck& check,
@@ -254,10 +247,7 @@ class Import : public Command {
             Progress progress(output, "nodes imported");
             for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
                 progress.add(nodes.size());
-                for (const auto& node : nodes) {
-                    counters.add(node);
-                    acls_hidden_ += node.kind != znode::Kind::kEphemeral && wire::hides_digests(node.acl) ? 1 : 0;
-                }
+                for (const auto& node : nodes) counters.add(node);
                 co_await ops::subtree::import_nodes(tree, std::move(nodes), options_.existing, written);
                 co_await advancer.advance(counters.take_if_many(), effect());
             }
