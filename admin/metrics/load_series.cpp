@@ -14,7 +14,7 @@ std::int64_t period_of(WallTime time, std::int64_t length_ms) {
 }
 
 void keep_costliest(SpanLoad& period) {
-    constexpr std::size_t kPathsBytesMax = 4096, kClientPathsBytesMax = 512;
+    constexpr std::size_t kPathsBytesMax = 4096, kClientPathsBytesMax = 256;
     auto& clients = period.clients;
     std::ranges::sort(clients, std::ranges::greater{}, [](const core::ClientLoad& load) { return load.usage.cost; });
     clients.resize(std::min(clients.size(), LoadSeries::kClientsMax));

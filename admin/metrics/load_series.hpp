@@ -3,7 +3,7 @@
 // Time      A period is 10 s for the last hour, and 15 minutes for the week before. A span includes each period that it
 //           touches.
 // Bounds    Each period keeps its kClientsMax costliest clients, and the sum of all. Its busiest paths take about 4 KiB,
-//           and those of a client 512 bytes. A period without requests takes no memory. Nothing survives a restart.
+//           and those of a client 256 bytes. A period without requests takes no memory. Nothing survives a restart.
 // Effects   none. Used on the admin thread only.
 #pragma once
 
