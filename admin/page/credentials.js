@@ -13,6 +13,8 @@ const STATES = { valid: 'good', expiring: 'warn', expired: 'plain', revoked: 'ba
 
 const nameOf = ({ name, servers }) => name ?? (servers?.some(Boolean) ? `file of server ${servers.join(', ')}` : 'unnamed');
 
+const verbFor = ({ state }) => (state === 'revoked' ? 'Check' : 'Revoke');
+
 function lastUse({ connections, last_used_ms: ms }) {
     if (connections > 0) return `now (${count(connections)} connected)`;
     return ms ? time(ms) : h('span.quiet', { title: 'Members forget uses when they restart' }, 'none known');
@@ -23,13 +25,15 @@ const COLUMNS = [
     { title: 'Kind', by: (row) => row.kind, cell: (row) => row.kind },
     { title: 'Access', cell: (row) => (row.tenant ? `tenant ${row.tenant}` : row.role) },
     { title: 'State', by: (row) => row.state, cell: (row) => badge(row.state, STATES[row.state]) },
-    { title: 'Expires', by: (row) => row.expires_ms, cell: (row) => (row.expires_ms ? time(row.expires_ms) : 'never') },
+    { title: 'Expires', by: (row) => row.expires_ms, cell: (row) => (row.expires_ms ? time(row.expires_ms) : row.kind.endsWith('token') ? 'never' : 'unknown') },
     { title: 'Last used', by: (row) => row.last_used_ms, cell: lastUse },
 ];
 
-export function open(shell) {
-    const button = (row) => h('button.small', { type: 'button', on: { click: () => revoke(row).then(() => list.now()) } }, 'Revoke');
-    const actions = { title: 'Actions', cell: (row) => (row.state === 'revoked' ? '' : button(row)) };
+export function open(shell, route, who) {
+    // Revoking again asks the members to confirm it.
+    const button = (row) =>
+        h('button.small', { type: 'button', on: { click: () => revoke(row, who).then(() => list.now()) } }, verbFor(row));
+    const actions = { title: 'Actions', cell: button };
     const table = new Table([...COLUMNS, actions], { key: (row) => row.id, label: 'Credentials' });
     const missing = new MissingNote();
     const list = new Paged({
@@ -54,9 +58,14 @@ export function open(shell) {
     return { close: () => list.stop() };
 }
 
-async function revoke(credential) {
+async function revoke(credential, who) {
     const name = `${nameOf(credential)} (${credential.id})`;
-    const effect = h('p', 'This is final. Its connections are closed at all members. Other credentials of the same name stay valid.');
+    const may_be_own = [`token:${credential.name ?? credential.role}`, `x509:${credential.name}`].includes(who.user);
+    const effect = [
+        h('p', 'A revocation is final. All members close its connections, and confirm that. Other credentials of this name stay valid.'),
+        may_be_own && h('p.notice', 'You are signed in under this name, and may be signed out.'),
+    ];
     const act = () => removeSlowly(`${CREDENTIALS}/${credential.id}`);
-    if (await confirmAction(`Revoke ${name}`, effect, { button: 'Revoke', act })) note(`Revoked ${name}`);
+    const button = verbFor(credential);
+    if (await confirmAction(`${button} ${name}`, effect, { button, act })) note(`All members refuse ${name}`);
 }

@@ -1,6 +1,6 @@
 // Dialogs, and notes that disappear after a few seconds.
 
-import { breakable, h, errorBox } from './dom.js';
+import { breakable, h, errorBox, loading } from './dom.js';
 import { bindFields, Draft } from './drafts.js';
 import { spaced, visible } from './format.js';
 import { icon } from './svg.js';
@@ -40,26 +40,29 @@ export function dialog(title, body, kind = '') {
 }
 
 /// A dialog with a form. Its button calls `act`; if that throws, the dialog stays open and shows the error. The button
-/// is enabled while `ready()` returns true.
+/// is enabled while `ready()` returns true. Closing the dialog does not stop `act`: its result still counts, and its
+/// error becomes a note.
 ///
 /// `fields` ({label: field}) are kept as a draft until `act` succeeds or the user presses Cancel. So is `base`, the
 /// condition of the write. With `preview`, `act` saves nothing, so the draft stays.
-export function formDialog(title, content, options) {
+export async function formDialog(title, content, options) {
     const { button, danger = false, act, ready = () => true, kind = '', fields, base = {}, preview = false } = options;
     const draft = new Draft(title);
-    return dialog(
+    let running = null; // of `act`, until it has ended
+    const result = await dialog(
         title,
         (close) => {
             const trouble = h('div.trouble');
             let unsure = false; // an attempt got no answer
             const go = h('button', { class: danger ? 'danger' : 'primary', type: 'submit' }, button);
             const check = () => {
-                go.disabled = !ready();
+                go.disabled = running !== null || !ready();
             };
             const cancel = () => {
-                draft.discard();
+                if (!running) draft.discard();
                 close();
             };
+            const dismiss = h('button', { type: 'button', on: { click: cancel } }, 'Cancel');
             const form = h(
                 'form',
                 {
@@ -68,14 +71,19 @@ export function formDialog(title, content, options) {
                         change: check,
                         submit: async (event) => {
                             event.preventDefault();
-                            if (!ready()) return;
+                            if (running || !ready()) return;
                             go.disabled = true;
-                            trouble.replaceChildren();
+                            dismiss.textContent = 'Close';
+                            trouble.replaceChildren(loading('Waiting for the server'));
                             try {
-                                close(await (preview ? act() : draft.save(act)));
+                                running = Promise.resolve(preview ? act() : draft.save(act));
+                                close(await running);
                             } catch (error) {
                                 unsure ||= !preview && error.unsure;
                                 trouble.replaceChildren(errorBox(error), unsure ? h('p.notice', UNSURE) : '');
+                                if (!form.isConnected) note(`${title}: ${error.message}`, 'bad');
+                                dismiss.textContent = 'Cancel';
+                                running = null;
                                 check();
                             }
                         },
@@ -84,7 +92,7 @@ export function formDialog(title, content, options) {
                 draft.state && h('p.notice', 'This is your draft. Cancel discards it.'),
                 content,
                 trouble,
-                h('footer', h('button', { type: 'button', on: { click: cancel } }, 'Cancel'), go),
+                h('footer', dismiss, go),
             );
             if (fields) bindFields(draft, form, fields, base);
             check();
@@ -92,6 +100,7 @@ export function formDialog(title, content, options) {
         },
         kind,
     );
+    return result ?? (preview ? undefined : running?.catch(() => undefined));
 }
 
 /// Asks for confirmation. With `typed`, the user must type that text first. `ready` is as in formDialog().

@@ -14,6 +14,7 @@ import { confirmAction, note } from './dialog.js';
 import { navigate } from './navigation.js';
 import { Shell } from './shell.js';
 import { signIn } from './signin.js';
+import { userOf } from './user.js';
 import * as audit from './audit.js';
 import * as charts from './charts.js';
 import * as credentials from './credentials.js';
@@ -55,8 +56,13 @@ function route() {
     };
 }
 
+const isOfFormerUser = () => ![undefined, 'anonymous', who.user].includes(history.state?.user);
+
 function show() {
     if (!who) return;
+    // Going back must not show what a former user of this tab has searched for or opened.
+    if (isOfFormerUser()) history.replaceState(null, '', `#/${shell.home}`);
+    history.replaceState({ ...history.state, user: who.user }, '');
     const to = route();
     const module = modules[to.view];
     const offered = shell.viewOf(to.view);
@@ -80,20 +86,20 @@ function show() {
 async function begin() {
     document.body.replaceChildren(h('div.start', loading('Connecting to the server')));
     try {
-        who = await whoami();
+        who = await userOf(await whoami());
     } catch (error) {
         // A certificate may have no role. A member without a quorum may not know whether a token is still valid.
         if (error.status === 403 || (error.status === 503 && api.credentials())) askForCredentials(error);
         else if (error.status !== 401) document.body.replaceChildren(h('div.start', errorBox(error, begin)));
         return;
     }
-    Object.assign(who, { operator: who.role === 'operator', team: who.role === 'application' });
     asking = false;
     useDraftsOf(who);
     shell.setWho(who);
     document.body.replaceChildren(shell.element);
     if (!who.team) shell.health.start(); // first, so that it gets a connection that is open already
     live.start({ with_metrics: !who.team });
+    if (isOfFormerUser()) history.replaceState(null, ''); // signing in stays at the address that the tab shows
     show();
 }
 

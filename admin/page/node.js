@@ -74,8 +74,8 @@ export class NodePanel {
     }
 
     keys = {
-        e: () => !this.missing && this.who.can_write && this.edit(),
-        n: () => !this.missing && this.who.can_write && this.create(),
+        e: () => !this.missing && this.who.mayWrite(this.path) && this.edit(),
+        n: () => !this.missing && this.who.mayWrite(this.path) && this.create(),
         y: async () =>
             note((await copy(this.path)) ? 'Path copied' : 'The browser does not allow copying'),
         u: () => {
@@ -153,7 +153,7 @@ export class NodePanel {
             this.wrote(path);
             this.#read();
         };
-        return this.who.can_write ? h('button', { type: 'button', on: { click } }, 'Changes') : null;
+        return this.who.maySeePast(path) ? h('button', { type: 'button', on: { click } }, 'Changes') : null;
     }
 
     #trouble(error) {
@@ -165,7 +165,7 @@ export class NodePanel {
     #draw(node) {
         this.node = node;
         this.missing = false;
-        const write = this.who.can_write;
+        const write = this.who.mayWrite(this.path);
         const system = isAtOrBelow(this.path, '/zookeeper');
         const own = write && node.readable && !system && this.path !== '/';
         const lasting = node.kind !== 'ephemeral';
@@ -233,7 +233,7 @@ export class NodePanel {
                     panel('Stat', null, this.stat),
                     panel(
                         'Access',
-                        write && node.readable
+                        this.who.maySetAcl(this.path) && node.readable
                             ? iconButton('edit', 'Edit the access control list', () => this.#editAcl())
                             : null,
                         this.acl,

@@ -56,7 +56,7 @@ export function open(shell, route, who) {
                 body.replaceChildren(
                     empty(
                         'There is no such session',
-                        'It was closed, or it has expired.',
+                        who.team ? 'It has ended, or does not use your subtree.' : 'It was closed, or it has expired.',
                     ),
                 );
             } else {

@@ -9,7 +9,7 @@ import { HealthLine } from './health.js';
 import * as live from './live.js';
 import { icon, svg } from './svg.js';
 
-const EVERYBODY = ['operator', 'reader', 'application'];
+const EVERYBODY = ['operator', 'reader', 'manager', 'application'];
 const VIEWERS = ['operator', 'reader'];
 const VIEWS = [
     { name: 'overview', title: 'Overview', key: 'v', roles: VIEWERS },
@@ -23,7 +23,7 @@ const VIEWS = [
     { name: 'charts', title: 'Load', key: 'c', roles: VIEWERS },
     { name: 'limits', title: 'Limits', key: 'i', roles: VIEWERS },
     { name: 'credentials', title: 'Credentials', key: 'r', roles: ['operator'] },
-    { name: 'audit', title: 'Audit', key: 'a', roles: EVERYBODY },
+    { name: 'audit', title: 'Audit', key: 'a', roles: [...VIEWERS, 'manager'] },
     { name: 'settings', title: 'Settings', key: 'o', roles: VIEWERS },
 ];
 const SPARK_POINTS = 60;
@@ -124,7 +124,7 @@ export class Shell {
     }
 
     setWho(who) {
-        this.views = VIEWS.filter((view) => view.roles.includes(who.role));
+        this.views = VIEWS.filter((view) => view.roles.includes(who.manages ? 'manager' : who.role));
         const link = ({ name, key, title }) =>
             h('a', { href: `#/${name}`, data: { view: name }, title: `g ${key}` }, icon(name), h('span', title));
         const brand = h('a.brand', { href: `#/${this.home}` }, h('span.mark'), h('span', 'zabd'));

@@ -29,6 +29,9 @@ test('signing out leaves no draft, suggestion, path or data', async ({ page, sta
     await order('replace', { path, data: 'confidential' });
     await page.goto(`${stage.pages[stage.leader]}/#/tree${path}`);
     await signIn(page, stage.operator);
+    await page.getByRole('link', { name: 'Search' }).click();
+    await page.getByLabel('Search nodes, or go to a path').fill(path);
+    await page.keyboard.press('Enter');
     await press(page, 'Edit');
     await page.getByRole('textbox', { name: `Data of ${path}` }).fill('more confidential');
     await page.getByLabel('Search nodes, or go to a path').fill('/drafts/conf');
@@ -37,9 +40,11 @@ test('signing out leaves no draft, suggestion, path or data', async ({ page, sta
     await expect(page.getByRole('dialog')).toContainText(`drafts are discarded: Data of ${path}`);
     await Promise.all([page.waitForEvent('load'), press(page.getByRole('dialog'), 'Sign out')]);
     expect(await page.evaluate(() => Object.keys(sessionStorage))).toEqual([]);
-    await signIn(page, stage.operator);
+    await signIn(page, stage.reader);
     await expect(page.getByRole('region', { name: 'Health' })).toBeVisible();
     expect(page.url() + (await page.content())).not.toContain('confidential');
+    await page.evaluate(() => history.go(-2));
+    await expect(page).toHaveURL(/#\/overview$/);
 });
 
 test('the editor keeps text and focus while its node is replaced, hidden and deleted', async ({ at, page }) => {

@@ -32,6 +32,37 @@ test('a credential shows its expiry and last use, and is revoked', async ({ api,
     expect(await status()).toBe(401);
 });
 
+test('a revocation that a member has not confirmed says so, also after its dialog was closed', async ({ api, at, stage }) => {
+    await api('POST', 'credentials', { name: 'unconfirmed' });
+    const page = await at('credentials');
+    const row = page.getByRole('row', { name: 'unconfirmed' });
+    const number = stage.followers[1];
+    await order('kill', { number });
+    try {
+        await press(row, 'Revoke');
+        await press(page.getByRole('dialog'), 'Revoke');
+        await page.keyboard.press('Escape');
+        await expect(page.locator('.note.bad')).toContainText(new RegExp(`server.${number}`));
+    } finally {
+        await order('start', { number });
+    }
+    await press(row, 'Check');
+    await press(page.getByRole('dialog'), 'Check');
+    await expect(page.getByText(/^All members refuse unconfirmed/)).toBeVisible();
+});
+
+test('a team is offered what its grant allows', async ({ api, page, stage }) => {
+    const { token } = await api('POST', 'credentials', { name: 'viewer' });
+    await api('PUT', 'tenants/viewed', { read: ['token:viewer'] });
+    await page.goto(`${stage.pages[stage.leader]}/#/tree/viewed`);
+    await page.getByLabel('Token', { exact: true }).last().fill(token);
+    await press(page, 'Sign in');
+    await expect(page.getByRole('region', { name: 'Access' })).toContainText('world');
+    await expect(page.getByRole('button', { name: /^(Edit|Delete|Changes|New child)/ })).toHaveCount(0);
+    await expect(page.locator('nav [data-view=audit]')).toHaveCount(0);
+    await api('DELETE', 'tenants/viewed');
+});
+
 test('a team signs in with its certificate, and sees its own subtree, locks and history', async ({ browser }) => {
     const certificate = await order('with_team');
     const context = await browser.newContext({ clientCertificates: [certificate], ignoreHTTPSErrors: true });
