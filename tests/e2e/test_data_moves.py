@@ -215,7 +215,7 @@ def test_an_export_without_its_digests_does_not_pretend_to_close_a_node(server):
     zabctl(server.address, *owner, "create", "/to", "", "auth::cdrwa,world:anyone:r")
     text = zabctl(server.address, "export", "/to", code=9).stdout
     zabctl(server.address, *owner, "setAcl", "/to", "world:anyone:cdrwa")
-    assert "would keep its other ACL" in imported(server, text, "--existing", "overwrite", code=2)
+    assert "would keep its other ACL" in imported(server, text, "--existing", "overwrite", code=1)
     assert "kept their ACLs" in imported(server, text, "--existing", "overwrite", "--incomplete")
 
 
