@@ -174,7 +174,7 @@ void add_session_keys(KeyTable& keys, Config& config) {
              "ZooKeeper's default is 1000");
     keys.add("zabd.eventHistoryMiB", as_number(core.event_history_bytes_max, {.max = 1024, .unit = "MiB"}),
              "memory for events that [persistent watches have "
-             "missed](compatibility.md#persistent-watches-addwatch-after-a-reconnect); 0: off");
+             "missed](reference/differences.md#persistent-watches-addwatch-after-a-reconnect); 0: off");
     keys.add("zabd.memoryMaxMiB", as_number(config.memory_bytes_max, {.min = 64, .unit = "MiB", .or_zero = true}),
              "the [memory limit](limits.md#memory-and-heap-size), at least 64; 0: the system's");
     keys.add("zabd.limit.*", as_limit_rule(core.limit_rules),
@@ -300,12 +300,13 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
              {.no_prefixed_flag = true, .as_given = true});
     keys.add("multiAddress.enabled", as_flag(core.zab.multi_address), "allow several addresses in a server line");
     keys.add("observerMasterPort", as_observer_master_port(config.observer_master_port),
-             "port for [ZooKeeper's observers](compatibility.md#observer-masters); 0: none",
+             "port for [ZooKeeper's observers](reference/differences.md#observer-masters); 0: none",
              {.no_prefixed_flag = true});
-    keys.add("localSessionsEnabled", as_bool(config.local_sessions),
-             "[sessions stay global](compatibility.md#local-sessions). With `localSessionsEnabled` alone, a session "
-             "cannot create ephemeral nodes at the member where it began",
-             {.no_prefixed_flag = true});
+    keys.add(
+        "localSessionsEnabled", as_bool(config.local_sessions),
+        "[sessions stay global](reference/differences.md#local-sessions). With `localSessionsEnabled` alone, a session "
+        "cannot create ephemeral nodes at the member where it began",
+        {.no_prefixed_flag = true});
     keys.add("localSessionsUpgradingEnabled", as_bool(config.local_sessions_upgrade), kAsAbove,
              {.no_prefixed_flag = true});
     keys.add("standaloneEnabled", as_bool(config.standalone_enabled),
@@ -329,15 +330,15 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
     const auto hold_time = [&core] {
         return core.holds_half_timeout ? "half the session timeout" : std::to_string(core.hold_max.count());
     };
-    keys.add(
-        "zabd.holdMs", as_millis(core.hold_max).shown_by(hold_time),
-        "how long a member without a leader [keeps its clients connected](configuration.md#hold-time-without-a-leader)",
-        {.derived = true, .default_text = "half the session timeout"});
+    keys.add("zabd.holdMs", as_millis(core.hold_max).shown_by(hold_time),
+             "how long a member without a leader [keeps its clients "
+             "connected](reference/zoo-cfg.md#hold-time-without-a-leader)",
+             {.derived = true, .default_text = "half the session timeout"});
     keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
              "a quorum confirms every read, as after `sync`, except in read-only mode");
     keys.add("zabd.keeperFeatureFlags", as_keeper_flags(core.keeper_flags),
              "which of Keeper's operations ClickHouse may use: `true`, `false`, or [single "
-             "flags](compatibility.md#feature-flags)");
+             "flags](reference/clickhouse-keeper.md#feature-flags)");
     keys.add("zabd.log.retainMiB",
              as_number(config.log.retain_bytes, {.unit = "MiB"}).noted_in(config.log_retain_is_set),
              "transaction log to retain, so that members that were down can catch up without a snapshot. If set, it "
