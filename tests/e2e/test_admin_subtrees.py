@@ -71,9 +71,9 @@ def zabctl(server, *arguments, **options):
     return run(os.environ["ZABCTL_BINARY"], "--server", server.address, *arguments, **options).stdout
 
 
-def content(tree, path):
+def content(tree, path, **remarks):
     return {line["path"].removeprefix(path): (line["kind"], line["ttl_ms"], line["data"], line["acl"])
-            for line in export(tree, path, WHOLE)}
+            for line in export(tree, path, WHOLE, **remarks)}
 
 
 def fill(tree, zk, top):
@@ -212,7 +212,7 @@ def test_what_cannot_be_moved_stays_as_it_is(server, tree, zk, base):
     zk.create(f"{base}/kept/child", makepath=True)
     zk.set_acls(f"{base}/kept", [make_acl("world", "anyone", read=True, create=True)])
     zk.create(f"{base}/shared", acl=[make_acl("world", "anyone", read=True), make_digest_acl("x", "y", all=True)])
-    before = content(tree, base)
+    before = content(tree, base, hidden_by_acls=True)
     refused(send(tree, "move", a, f"{base}/held"), 409, "NodeExists")
     refused(send(tree, "move", a, f"{b}/deep"), 404, "NoNode")
     refused(send(tree, "move", b, f"{base}/c"), 404, "NoNode")
@@ -224,7 +224,7 @@ def test_what_cannot_be_moved_stays_as_it_is(server, tree, zk, base):
         assert "/a/own" in refused(send(Tree(server, basic(EVE)), what, a, b), 403, "NoAuth")
         assert "digests" in refused(send(tree, what, f"{base}/shared", b), 403, "NoAuth")
         refused(send(Tree(server, token=READER), what, a, b), 403, "Forbidden")
-    assert content(tree, base) == before
+    assert content(tree, base, hidden_by_acls=True) == before
 
 
 def test_more_than_a_transaction_holds_is_moved_only_on_request(tree, zk, base):

@@ -70,7 +70,7 @@ def test_it_says_what_changed_when_and_by_whom(server: WithAdmin, client: KazooC
                            "delete /app/a"]
     assert log["changes"][3] == {"zxid": hex(written.mzxid), "time_ms": written.mtime, "bytes": 8, "nodes": 1,
                                  "session": hex(client.client_id[0]), "user": "digest:ben,ip:127.0.0.1",
-                                 "operation": "setData", "path": "/app/a"}
+                                 "operation": "setData", "path": "/app/a", "zxid_before": hex(written.mzxid - 1)}
     assert (log["changes"][4]["acl"], log["changes"][5]["nodes"]) == (["digest:ben:x:cdrwa"], 2)
     plain = zabctl(server, "history", "/app")
     assert "hush" not in plain.stdout and "searched all transactions" in plain.stderr and "unknown" not in plain.stderr

@@ -74,7 +74,7 @@ TAKE_NONE = """
     listLocks listLimits followEvents searchAudit findApi findApiBelow findVersion findVersionBelow readEnsemble
     stepDown renewSessionKey readStorage takeBackup archiveNow takeSnapshot shedConnections readConfig readTop readLoad
     readHistory listSlowRequests readLogLevel setLogLevel readStages readCaller readDescription isLive isReady
-    readMetrics listCommands runCommand readPage readPageFile""".split()
+    readMetrics listCommands runCommand readPage readPageFile confirmBackup""".split()
 MAY_BE_EMPTY = ("value", "identifier", "perms")     # in JSON, "" is an explicit value of these
 
 
