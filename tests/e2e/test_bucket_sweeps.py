@@ -103,9 +103,13 @@ def prune(site, nemesis):
     def is_pruned():
         return nemesis.old_names.isdisjoint(site.bucket.names())
 
+    def has_met_the_fault():
+        """A base backup that fails is retried, so the bucket need not fall quiet."""
+        is_quiet = time.monotonic() > nemesis.last_at + QUIET_SECONDS
+        return nemesis.hits and (is_quiet or metric(site.server, "zabd_archive_failures_total"))
+
     site.server.start()
-    eventually(lambda: is_pruned() or (nemesis.hits and time.monotonic() > nemesis.last_at + QUIET_SECONDS),
-               site.server.log_text)
+    eventually(lambda: is_pruned() or has_met_the_fault(), site.server.log_text)
     site.bucket.fault = None
     eventually(site.has_new_base, site.server.log_text)
     check_archive(site)
