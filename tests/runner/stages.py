@@ -77,7 +77,7 @@ CI = [
 FULL = [
     stage("features", "the other end-to-end tests of zabd alone", "test", [Tests("features", per_processor=4)]),
     stage("sweeps", "more seeds, crash points and corrupt files in the simulator and the unit tests", "test",
-          [Tests("sim-full unit-full", "sim-tests zabd_unit_storage zabd_unit_zab")]),
+          [Tests("sim-full unit-full", "sim-tests zabd_unit_storage zabd_unit_zab zabd_unit_disk_errors")]),
     stage("zookeeper", "beside ZooKeeper 3.8 and 3.9, their clients, ClickHouse, S3, nginx and Prometheus", "full",
           [Tests("zookeeper", "e2e-tests tests/bench/all", per_processor=3)]),
     stage("previous-release", f"upgrades, hot restarts and mixed ensembles with {PREVIOUS}", "full",

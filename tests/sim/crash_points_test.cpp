@@ -40,6 +40,7 @@ TEST_CASE("any one disk call that fails stops the process or is borne, and nothi
     const auto tried = passing(fail_every_call);
     fmt::print("failing calls: {} calls, {} runs, the process stopped in {}\n", tried.calls, tried.failures,
                tried.stopped);
+    CHECK(tried.calls > bounds().operations);
     CHECK(tried.failures == 2 * tried.calls);
     CHECK(tried.stopped > tried.failures / 2);
 }

@@ -102,7 +102,8 @@ TEST_CASE("each planted bug is found", "[planted]") {
         {Bug::kZxidBeforeData, 60, {"I-DUR"}},
         {Bug::kReleasedEarly, 50, {"I-DUR"}},
         // Only a batch of several sectors can tear, and large ones are rare unless the server is crowded.
-        {.bug = Bug::kTornTailAccepted, .seeds_max = 100, .by = {"I-DUR", "I-DET", "assertion"}, .crowded = true},
+        // Even then only one seed in a hundred shows it.
+        {.bug = Bug::kTornTailAccepted, .seeds_max = 400, .by = {"I-DUR", "I-DET", "assertion"}, .crowded = true},
         {Bug::kSequenceForgotten, 20, {"I-DUR", "I-DET", "assertion"}},
         {Bug::kSessionForgotten, 20, {"I-SESS", "I-DUR", "assertion"}},
         {Bug::kEphemeralKept, 20, {"I-DUR", "assertion"}},

@@ -35,9 +35,19 @@ void open_session(core::Driver& driver, ConnectionId connection) {
     driver.step(core::ClientFrame{connection, frame});
 }
 
-void add_appended(core::Outputs& outputs, storage::LogWriter& log) {
-    for (auto& output : outputs.items)
+/// Ends the batch, and shows each output to `see` before the log gets it. The hard state is not part of these runs, so
+/// it counts as saved at once.
+void execute_outputs(core::Driver& driver, storage::LogWriter& log, const auto& see) {
+    bool saves = false;
+    for (auto& output : driver.ready().items) {
+        see(output);
         if (auto* append = std::get_if<core::AppendToLog>(&output)) log.add({append->zxid, std::move(append->txn)});
+        saves = saves || std::holds_alternative<core::SaveHardState>(output);
+    }
+    driver.advance();
+    if (!saves) return;
+    driver.step(core::HardStateSaved{});
+    execute_outputs(driver, log, see);
 }
 
 Result<void> run_due_segment_job(storage::LogWriter& log, Disk& disk, Instant now) {
@@ -82,14 +92,18 @@ Result<RecoveredState> recover_and_continue(Disk& disk, const Images& checkpoint
         [&](LogRecord record) { driver.restore(core::LogRecovered{record.zxid, std::move(record.txn)}); }, scan);
     if (!segments) return std::unexpected(segments.error());
     storage::LogWriter log(std::move(*segments));
+    const auto finish_batch = [&] { execute_outputs(driver, log, [](const auto&) {}); };
+    driver.begin_batch();
+    finish_batch();
+    const auto recovered = driver.core().inspect().zxid_applied();
     for (std::size_t n = 1; n <= sessions; ++n) {
         open_session(driver, ConnectionId{n});
-        add_appended(driver.ready(), log);
-        driver.advance();
+        finish_batch();
         if (auto written = write_all(log, disk, clock.now().monotonic); !written)
             return std::unexpected(written.error());
         driver.step(core::LogDurable{log.progress().zxid_durable});
     }
+    ZABD_ASSERT(sessions == 0 || driver.core().inspect().zxid_applied() > recovered);
     return RecoveredState{driver.core().inspect().zxid_applied(), digest_of(driver.core())};
 }
 
@@ -117,6 +131,8 @@ Result<void> ScriptedRun::open() {
     if (!segments) return std::unexpected(segments.error());
     log_ = std::make_unique<storage::LogWriter>(std::move(*segments));
     checkpoint_ = std::make_unique<storage::CheckpointWriter>(storage::CheckpointTriggers{}, checkpoint_store_, Zxid{});
+    driver_->begin_batch();
+    finish_batch();
     for (std::uint64_t n = 0; n < kSessions; ++n) connect(++connection_last_);
     return work_off();
 }
@@ -169,17 +185,14 @@ void ScriptedRun::step(const core::Input& input) {
 }
 
 void ScriptedRun::finish_batch() {
-    auto& outputs = driver_->ready();
-    for (auto& output : outputs.items) {
+    execute_outputs(*driver_, *log_, [this](auto& output) {
         if (const auto* append = std::get_if<core::AppendToLog>(&output)) {
             zxid_proposed_ = append->zxid;
             waiting_.push_back(append->zxid);
         } else if (auto* put = std::get_if<core::PutCheckpoint>(&output)) {
             checkpoint_->add(std::move(put->images), clock_.now().monotonic);
         }
-    }
-    add_appended(outputs, *log_);
-    driver_->advance();
+    });
 }
 
 }  // namespace zabd::sim
