@@ -488,7 +488,7 @@ void add_backup_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.scrub.MiBPerSecond", as_number(backup.scrub_mebibytes_per_second, {.min = 1}),
              "rate limit for these checks");
     keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),
-             "a member repairs its data automatically. `false`: it only reports the fault, and exits with code 3 if "
+             "a server repairs its data automatically. `false`: it only reports the fault, and exits with code 3 if "
              "its data directory is stale");
 }
 

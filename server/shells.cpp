@@ -167,6 +167,8 @@ void Shells::on_tick() {
     if (storage_.watch().alarmed() && owner_.reopen({}))
         log_error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                   storage_.watch().finding());
+    if (rewrite_is_due() && owner_.reopen({}))
+        log_warning("this server pauses to rewrite its corrupt files from memory: do not kill it");
     storage_.set_spare_memory(memory_.spare_bytes());
     if (core_->inspect().residence() == core::Residence::kAbandoned && owner_.reopen({}))
         log_warning("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
@@ -176,6 +178,13 @@ void Shells::on_tick() {
     move_client_ports();
     report_quorum();
     warnings_.log_counts();
+}
+
+/// The memory of a sole voter with corrupt files has the only intact copy, which a crash would lose.
+bool Shells::rewrite_is_due() {
+    if (!found_corruption() || !votes_alone(config_)) return false;
+    const auto status = core_->inspect().status();
+    return status.serving && maintenance_->may_rewrite(status.state_bytes);
 }
 
 void Shells::report_quorum() {

@@ -185,6 +185,7 @@ private:
     void execute(core::Event& output);
     void execute(core::MembersChanged& output);
     void execute(core::CheckLine& output) { reconfig_.execute(output); }
+    [[nodiscard]] bool rewrite_is_due();
     void report_quorum();
     void move_client_ports();
     void warn_of_address_problems();

@@ -3,15 +3,13 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "zab/branches.hpp"
+#include "zab/repair.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace zabd::zab {
 namespace {
-
-constexpr std::chrono::hours kRepairPause{24};
 
 std::string text_of(const wire::HistoryPosition& position) {
     return "epoch=" + std::to_string(position.epoch) + " zxid=" + hex(position.zxid);
@@ -64,8 +62,7 @@ void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Ou
             out.emplace_back(
                 Note{"the tree differs from that of " + server_name(server) + " at zxid=" + hex(zxid), true});
     const auto& options = replica_.options();
-    if (reports_.needs_repair() && options.repairs &&
-        (!options.repaired_at || now - *options.repaired_at > kRepairPause)) {
+    if (reports_.needs_repair() && options.repairs && is_repair_due(options.repaired_at, now)) {
         using enum DistrustData::Cause;
         distrust(own.corrupt ? DistrustData{kCorruption, "this member's files are corrupt"}
                              : DistrustData{kDigestMismatch, "this member's tree differs from the majority's"},

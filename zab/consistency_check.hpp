@@ -3,8 +3,7 @@
 // - Whatever a member has reported is committed and on its disk. If it starts with less than a peer remembers, its data
 //   directory was rolled back and may have lost acknowledged writes (hazard Z-15). A report precedes its notification,
 //   so the member finds out before it counts that peer's vote.
-// - Corrupt files or a diverged tree are repaired at most once a day, because the cause may persist and each repair
-//   uses disk space.
+// - Corrupt files or a diverged tree are repaired if is_repair_due() (repair.hpp).
 // - DistrustData comes once at most. From then on the member takes part in no election.
 //
 // Effects   none. Time is an argument.

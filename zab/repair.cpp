@@ -5,6 +5,7 @@
 #include "zab/ensemble_id.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <tuple>
 
 namespace zabd::zab {
@@ -34,6 +35,11 @@ Repair repair_for(const Findings& found) {
     // Do not rely on the other members: the same cleanup job may have removed their files too.
     if (found.copy == IntactCopy::kInMemory) return Repair::kRewrite;
     return found.votes_alone ? Repair::kRefuse : Repair::kRefetch;
+}
+
+bool is_repair_due(std::optional<Instant> repaired_at, Instant now) {
+    constexpr std::chrono::hours kPause{24};
+    return !repaired_at || now - *repaired_at > kPause;
 }
 
 /// The current epoch is meaningful only if the log is intact.

@@ -8,10 +8,12 @@
 
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
+#include "base/time.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <span>
 
 namespace zabd::zab {
@@ -46,6 +48,10 @@ enum class Repair : std::uint8_t {
     kRefuse,   // change nothing, and do not serve
 };
 [[nodiscard]] Repair repair_for(const Findings& found);
+
+/// Whether a running server may pause for a repair. It does so at most once a day, because the cause may persist and
+/// each repair uses disk space.
+[[nodiscard]] bool is_repair_due(std::optional<Instant> repaired_at, Instant now);
 
 /// What one data directory can contribute to disaster recovery.
 struct RecoverySource {

@@ -293,7 +293,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} is corrupt, or differs from another member's"
-          description: It was not repaired automatically. Read the server's log before you stop it.
+          description: It was not repaired automatically. Read the server's log, and do not kill it.
           runbook_url: docs/troubleshooting.md#data-corruption
       - alert: ZabdRepairedItself
         expr: increase(zabd_repairs_total[1h]) > 0

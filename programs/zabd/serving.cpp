@@ -216,11 +216,21 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
 }
 
-/// The end of the process would lose the state. So only a refusal or a signal ends the attempts.
+/// The end of the process would lose the state. So only a refusal or a signal ends the attempts, and no
+/// signal does while disk space is all that is missing.
 Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry) {
     for (std::string logged;;) {
         auto saved = retry.run("write the only intact copy of its data", [&] { return runtime.save_only_copy(); });
-        if (saved || saved.error().code == ErrorKind::kCorrupt || runtime.is_stopped()) return saved;
+        if (saved || saved.error().code == ErrorKind::kCorrupt) return saved;
+        if (saved.error().code == ErrorKind::kNoSpace) {
+            if (retry.stopped())
+                server::log_error(
+                    "this server ends only after it has saved its state, which is only in memory. "
+                    "Free disk space. SIGKILL loses that state");
+            std::this_thread::sleep_for(std::chrono::seconds(1));
+            continue;
+        }
+        if (runtime.is_stopped()) return saved;
         if (std::exchange(logged, saved.error().where) != saved.error().where)
             server::log_error(
                 "cannot save the state, which is only in memory: {}. Fix the cause, and do not stop this server",

@@ -35,7 +35,7 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
     }
     if (done) log_info("disk has space again");
     stopped_ = signals.stop_requested();
-    if (stopped_) log_info("stopped while waiting for disk space");
+    if (stopped_) log_info("asked to stop while waiting for disk space");
     return done;
 }
 

@@ -56,8 +56,8 @@ void log_storage_change(const std::string& line) { log_info("{}", line); }
 
 std::string advice_while_running(const config::Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is intact, and a graceful shutdown writes it beside the corrupt files. Save it with "
-           "zabctl export in case the disk fails at that, and restart the server";
+    return "The tree in memory is intact, so do not kill this server. It writes that tree beside the corrupt files, at "
+           "the latest when it stops. Check the disk and its free space";
 }
 
 StorageShell::StorageShell(asio::io_context& io, const config::Config& config, CoreFeed& feed)
@@ -300,8 +300,9 @@ void StorageShell::log_space_change(StorageSequencer::SpaceChange change) const 
     const auto space = sequencer_.progress().log().free_bytes;
     if (space != storage::kUnlimitedSpace) {
         return log_error(
-            "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
-            config_.log_dir.string(), space);
+            "disk full directory={} room_bytes={}: free at least one log segment, {} bytes. Writes are refused when "
+            "the log's space is used up",
+            config_.log_dir.string(), space, config_.log.segment_bytes);
     }
     log_error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
               config_.data_dir.string());

@@ -5,18 +5,42 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 namespace zabd::server {
+namespace {
+
+/// 0 if the disk does not say.
+std::uint64_t free_bytes_in(const std::filesystem::path& directory) {
+    std::error_code error;
+    const auto space = std::filesystem::space(directory, error);
+    return error ? 0 : space.available;
+}
+
+}  // namespace
 
 MaintenanceShell::MaintenanceShell(boost::asio::io_context& io, const config::Config& config, DataAccess& data,
                                    Repairs& repairs)
-    : repairs_(repairs), archive_deadline_(io) {
+    : config_(config), repairs_(repairs), archive_deadline_(io) {
     if (config.backup.archives()) {
         archive_.emplace(config, data);
         data.set_archive([this](DataAccess::Archived done) { archive_->archive_now(std::move(done)); });
     }
     scrubber_.emplace(config, data, repairs.release_diverged_state());
+}
+
+bool MaintenanceShell::may_rewrite(std::uint64_t state_bytes) {
+    const auto now = instant_of(std::chrono::steady_clock::now());
+    if (!config_.core.zab.repairs || !zab::is_repair_due(repairs_.last_at(), now)) return false;
+    if (!free_bytes_)
+        free_bytes_.emplace([data = config_.data_dir, log = config_.log_dir] {
+            return std::min(free_bytes_in(data), free_bytes_in(log));
+        });
+    if (!free_bytes_->done() || free_bytes_->age() < std::chrono::seconds(1)) return false;
+    return std::exchange(free_bytes_, std::nullopt)->result() >= 2 * (state_bytes + config_.log.segment_bytes);
 }
 
 void MaintenanceShell::finish_archive(Zxid applied, std::function<void()> done) {

@@ -49,6 +49,7 @@ void Repairs::note(zab::Fault fault, std::string why) {
     if (fault_) return;
     fault_ = fault;
     why_ = std::move(why) + '.';
+    if (fault == zab::Fault::kSuspect) last_at_ = instant_of(std::chrono::steady_clock::now());
 }
 
 void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {
@@ -62,8 +63,8 @@ Result<void> Repairs::execute(const config::Config& config, const std::optional<
     if (!fault_) return {};
     if (std::exchange(tree_diverged_, false))
         diverged_state_ = read_stored_state(config.layout()).value_or(StoredState{}).state;
-    // A cleanup job that is still running would delete the new files too.
-    if (fault_ == zab::Fault::kRemoved)
+    // A cleanup job that is still running would delete the new files too. Corruption may be the first sign of one.
+    if (fault_ == zab::Fault::kRemoved || (fault_ == zab::Fault::kSuspect && votes_alone(config)))
         storage::wait_for_quiescence({config.layout().home(), config.layout().log_home()});
     auto done = memory ? from_memory(config, *memory) : from_files(config);
     if (done) fault_.reset();

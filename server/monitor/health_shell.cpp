@@ -135,7 +135,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     warn_of_certificates(warnings, stats);
     if (stats.archive) warn_of_archive(warnings, *stats.archive, config_.backup.log_interval);
     if (stats.checks.corrupt)
-        warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
+        warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log, and do not kill it"});
     add_file_warnings(record);
     warn_of_plaintext(warnings, config_, stats);
     if (closed.for_clients) warn_of_port(warnings, "a client port");

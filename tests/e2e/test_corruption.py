@@ -19,7 +19,7 @@ from ensemble import Ensemble
 from every_kind import tree_of
 from small_disk import SmallDisk
 from starts import data_files, put_back, start_once
-from waiting import SECONDS, eventually
+from waiting import SECONDS, eventually, throughout
 from wire import Op, set_data
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -203,7 +203,8 @@ def test_a_disk_that_is_read_only_is_recovered_from(tmp_path):
 
 @pytest.mark.parametrize("finder", ["the scrubber found corruption", "The checkpoint is not written any more"])
 def test_a_running_server_survives_a_zeroed_page(finder, tmp_path: pathlib.Path):
-    keys = {"zabd.checkpoint.quietMs": 100, "zabd.scrub.intervalSeconds": int("scrubber" in finder)}
+    keys = {"zabd.checkpoint.quietMs": 100, "zabd.scrub.intervalSeconds": int("scrubber" in finder),
+            "zabd.scrub.repair": "false"}
     with admin_server(tmp_path, {**releases.CONFIG, **keys}) as server:
         create(server, *(f"/n{number}" for number in range(300)))
         file = server.data_dir / "zabd/checkpoint/data.mdb"
@@ -223,22 +224,31 @@ def test_a_running_server_survives_a_zeroed_page(finder, tmp_path: pathlib.Path)
         zabctl(server, "backup", tmp_path / "backups")
 
 
-@pytest.mark.parametrize("then", ["space is freed", "a second signal"])
-def test_the_only_whole_copy_waits_for_space_at_a_stop(then, tmp_path):
+@pytest.mark.parametrize("then", ["it runs on", "a signal", "a second signal"])
+def test_the_only_whole_copy_waits_for_space(then, tmp_path):
     if not SmallDisk.available(tmp_path / "disk"):
         pytest.skip("needs to mount")
     keys = {"zabd.checkpoint.quietMs": 100, "zabd.scrub.intervalSeconds": 1, "dataDir": tmp_path / "disk/data"}
-    with SmallDisk(tmp_path / "disk", mebibytes=64) as disk, admin_server(tmp_path / "server", keys) as server:
+    with SmallDisk(tmp_path / "disk", mebibytes=128) as disk, admin_server(tmp_path / "server", keys) as server:
         create(server, *(f"/n{number}" for number in range(300)))
         await_checkpoint(server)
+        disk.fill()
         zero_page(disk.path / "data/zabd/checkpoint/data.mdb", b"n150")
         server.await_in_log("the scrubber found corruption")
         assert "files are corrupt" in zabd("--take-over", server.config_file, code=1).stderr
         nodes = tree_of(server.server)
-        disk.fill()
-        server.process.terminate()
-        server.await_in_log("waits to write the only intact copy")
-        disk.empty() if then == "space is freed" else server.process.terminate()
-        assert server.process.wait(SECONDS) == (0 if then == "space is freed" else 3)
-        if then == "space is freed":
-            assert tree_of(server.start()) == nodes
+        if then == "it runs on":
+            throughout(2, lambda: "pauses to rewrite" not in server.log_text())
+        else:
+            server.process.terminate()
+            server.await_in_log("waits to write the only intact copy")
+        if then == "a second signal":
+            server.process.terminate()
+            server.await_in_log("ends only after it has saved its state")
+        disk.empty()
+        server.await_in_log("written anew from memory")
+        if then == "it runs on":
+            server.kill()
+        else:
+            assert server.process.wait(SECONDS) == 0
+        assert tree_of(server.start()) == nodes

@@ -359,7 +359,7 @@ def test_a_small_disk_fills_up(start, meter, tmp_path):
 
 @moves("zabd_scrubs_total", zabd_data_damaged=1)
 def test_a_file_is_damaged(start, meter):
-    server = start(SCRUBBING)
+    server = start({**SCRUBBING, "zabd.scrub.repair": "false"})
     rot(server, "zabd/log/*1.log")
     meter.await_moved(server)
 

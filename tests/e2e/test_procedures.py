@@ -379,18 +379,6 @@ def promote_and_fail_back(site, promote, add, demote):
     site.type(4, demote)
 
 
-@procedure("recovery.md#the-server-still-runs", before=sole_voter, after=(1,),
-           keys={**ENSEMBLE_OF_ONE, "zabd.scrub.intervalSeconds": 1})
-def rewrite_corrupt_files(site, commands):
-    """The log is complete, so that even a kill must lose nothing."""
-    create(site[1], "/rotten", data=b"these bytes rot")
-    site[1].restart()
-    flip(min(site[1].data_dir.glob("zabd/checkpoint*/data.mdb")), b"these bytes rot")
-    site[1].await_in_log("the scrubber found corruption")
-    site.type(1, commands)
-    site.expect("these bytes rot" in site.type(1, "zabctl get /rotten"))
-
-
 @procedure("recovery.md#the-server-refuses-to-start", before=sole_voter, after=(1,), keys=ENSEMBLE_OF_ONE,
            ends_sessions=True)
 def salvage_corrupt_files(site, commands):

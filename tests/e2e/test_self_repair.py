@@ -11,9 +11,11 @@ from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from backups import create, flip, metric, session, zabd
 from ensemble import Ensemble
+from every_kind import tree_of
 from starts import put_back
-from waiting import eventually
+from waiting import eventually, throughout
 from wire import Op
+from writers import Writer, lost
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -71,10 +73,26 @@ def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) ->
         assert "found corruption" not in ensemble[1].log_text()
 
 
-def test_a_standalone_server_reports_damage_and_serves(tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("pattern", ["zabd/log*/*1.log", "zabd/checkpoint*/data.mdb"])
+def test_a_standalone_server_rewrites_damaged_files_and_keeps_its_sessions(tmp_path: pathlib.Path, pattern: str) -> None:
     with admin_server(tmp_path, SCRUBBING) as server:
-        rot(server, "zabd/log/*1.log")
+        writer = Writer("orders", [server.server])
+        rot(server, pattern)
+        server.await_in_log("written anew from memory")
+        writer.wait_for_progress()
+        writer.stop()
+        server.kill()
+        assert lost([writer], server.start()) == [] and len(writer.sessions) == 1
+        assert tree_of(server.server)["/precious"][0].startswith(PRECIOUS)
+
+
+def test_a_standalone_server_only_reports_the_second_damage_of_a_day(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, SCRUBBING) as server:
+        rot(server, "zabd/checkpoint*/data.mdb")
+        eventually(lambda: server.log_text().count("binding to port") == 2)
+        flip(server.data_dir / "zabd/checkpoint.1/data.mdb", PRECIOUS)
         eventually(lambda: metric(server, "zabd_data_damaged") == 1)
+        throughout(2, lambda: metric(server, "zabd_repairs_total") == 1)
         create(server, "/later")
 
 

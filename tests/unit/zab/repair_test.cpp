@@ -2,6 +2,7 @@
 
 #include "tests/catch.hpp"
 
+#include <chrono>
 #include <vector>
 
 using namespace zabd;
@@ -71,4 +72,12 @@ TEST_CASE("the best survivor is chosen, but never one of two branches", "[zab][r
         CAPTURE(c.name);
         CHECK((best_recovery_source(c.sources) == c.best));
     }
+}
+
+TEST_CASE("a running server repairs itself at most once a day", "[zab][repair]") {
+    using namespace std::chrono_literals;
+    const Instant repaired{1h};
+    CHECK(is_repair_due(std::nullopt, repaired));
+    CHECK_FALSE(is_repair_due(repaired, repaired + 24h));
+    CHECK(is_repair_due(repaired, repaired + 25h));
 }
