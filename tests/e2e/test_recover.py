@@ -7,8 +7,10 @@ import shutil
 import pytest
 
 import harness
+import mixed
 from backups import create, flip, zabd
 from ensemble import Ensemble
+from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from starts import data_files, put_back
 from test_adoption import RECORDED
 
@@ -44,6 +46,31 @@ def test_two_of_three_directories_are_lost(tmp_path: pathlib.Path) -> None:
         ensemble[3].await_in_log("has the history of another ensemble")
         assert ensemble.mode(3) is None
         assert set(ensemble.tree(ensemble.await_leader())) == {"/", "/kept"}
+
+
+@mixed.needs_java
+def test_a_zookeeper_member_that_was_left_out_keeps_its_data(tmp_path: pathlib.Path) -> None:
+    with MixedEnsemble(tmp_path, {1: ZOOKEEPER, 2: ZABD, 3: ZABD}) as ensemble:
+        ensemble.make_lead(3)
+        ensemble.await_converged()
+        ensemble.kill(2)
+        create(ensemble[1], "/only here")
+        ensemble.kill_all()
+        ensemble.wipe(3)
+        zabd("recover", "--yes", "--members", ensemble[2].data_dir, "--to", ensemble[3].data_dir)
+        ensemble.launch(2, 3)
+        leader = ensemble[ensemble.await_leader()]
+        ensemble.launch(1)
+        leader.await_in_log("is a ZooKeeper server with data from before the restore")
+        assert ensemble.mode(1) is None
+        ensemble.kill(1)
+        zabd("import", "--from", ensemble[1].data_dir, "--to", tmp_path / "kept")
+        with harness.zabd(tmp_path / "reader", dataDir=tmp_path / "kept") as reader:
+            create(reader, "/only here/still")
+
+        ensemble.wipe(1)
+        ensemble.launch(1)
+        ensemble.await_converged()
 
 
 def test_the_best_whole_directory_goes_to_all(tmp_path: pathlib.Path) -> None:

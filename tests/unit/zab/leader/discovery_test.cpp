@@ -62,5 +62,22 @@ TEST_CASE("two copies of three count only to resume an epoch that they have prom
     CHECK(bench.discovery.why_blocked().contains("zabd recover") == !resumes);
 }
 
+TEST_CASE("a ZooKeeper server keeps the data of a history that a restore has replaced", "[zab][leader]") {
+    struct Case {
+        bool restored;
+        Epoch accepted;
+        bool refused;
+    };
+    const auto c = GENERATE(values<Case>({{true, 7, true}, {true, 0, false}, {true, 2000, false}, {false, 7, false}}));
+    CAPTURE(c.restored, c.accepted);
+    const auto first = Zxid::of(2000, 1);
+    HardState state{.accepted_epoch = 2000, .current_epoch = 2000, .has_history = true};
+    if (c.restored) state.lineage = {.id = HistoryId{5}, .first = first};
+    LeaderBench bench({.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
+                      {.applied = first, .log_begin = first, .hard_state = state});
+    const auto rejection = bench.discovery.examine(bench.connect({.server = 2}, false, c.accepted));
+    CHECK((rejection && rejection->why.contains("version-2")) == c.refused);
+}
+
 }  // namespace
 }  // namespace zabd::zab
