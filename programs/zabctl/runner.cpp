@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,13 @@ asio::awaitable<void> run(Context& context, Command& command) {
     co_await command.run(context);
     if (!context.shell && !context.output.zkcli() && !context.watches.armed().empty())
         co_await print_first_event(context);
+}
+
+/// Otherwise `get PATH >FILE` would succeed on a full disk.
+void require_printed() {
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return;
+    std::clearerr(stdout);
+    throw Failure(kFailed, "the command has run, but its standard output could not be written");
 }
 
 /// Asks as `can` does. A tenant's levels include each other, so the lowest one that is refused explains the failure.
@@ -83,6 +91,7 @@ int run_invocation(EventLoop& loop, Context& context, const Invocation& invocati
     if (!invocation.command) return kOk;
     try {
         loop.complete(run(context, *invocation.command));
+        require_printed();
     } catch (...) {
         const auto failure = explained(loop, context, *invocation.command, failure_of(std::current_exception()));
         context.exit_code = context.output.failure(failure);
