@@ -38,11 +38,12 @@ export function whySlow(chosen, go, who, showMissing) {
         const { seconds, at, group } = chosen;
         const load = await get('/api/v1/load', { ...ALL, seconds, at, group, by: chosen.clients, limit: ROWS }, signal);
         showMissing(load.missing);
-        verdict.replaceChildren(verdictOf(load));
+        const known_from = Math.max(...load.servers.map((server) => server.known_from_ms));
+        const gap = `Loads are complete only from ${time(known_from)} on: a server keeps them for a week, or until it restarts.`;
+        verdict.replaceChildren(verdictOf(load), known_from > load.from_ms ? h('span.quiet', ` ${gap}`) : '');
         stages.show(load.servers, load.servers.length, 'Average / maximum. The latency is that of reads and writes.');
         const rows = load.clients.map((row) => ({ ...row, share: Math.round((100 * row.cost_us) / (load.cost_us || 1)) }));
-        const known_from = Math.max(...load.servers.map((server) => server.known_from_ms));
-        clients.show(rows, load.clients_total, known_from > load.from_ms ? `Complete from ${time(known_from)} on.` : '');
+        clients.show(rows, load.clients_total);
         return load;
     }
     async function readSlow(signal) {
@@ -111,7 +112,7 @@ class Listing {
 }
 
 function verdictOf({ slowest, servers }) {
-    if (!slowest) return 'There was no write in this time range.';
+    if (!slowest) return 'No write is known in this time range.';
     const where = slowest.server ? ` on server ${slowest.server}` : '';
     // The average of a long range hides an incident that has just begun.
     const { stages, sync_max_us } = servers.find(({ server }) => server === slowest.server);
