@@ -191,7 +191,7 @@ Refused without_credentials() {
 
 http::Response Ending::reply(std::string_view more) const {
     auto response = error_reply(401, code, std::string(why).append(more));
-    response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"zabd\", charset=\"UTF-8\"");
+    response.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"zabd\"");
     return response;
 }
 
@@ -293,7 +293,17 @@ bool Access::depends_on_tenants(const http::Request& request) const {
     return !listed_role(config_, request.certificate);
 }
 
+/// A browser answers the challenge Basic with its own prompt, which a page that has a form does not want.
 std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs,
+                                                const Circumstances& given) {
+    auto outcome = authorize(request, needs, given);
+    if (auto* refusal = std::get_if<Refused>(&outcome); refusal && request.header("x-requested-with").empty())
+        for (auto& [name, value] : refusal->response.headers)
+            if (name == "WWW-Authenticate") value = R"(Basic realm="zabd", charset="UTF-8")";
+    return outcome;
+}
+
+std::variant<Caller, Refused> Access::authorize(const http::Request& request, RolesNeeded needs,
                                                 const Circumstances& given) {
     if (const auto* ending = given.certificate ? given.known.ending_of(*given.certificate) : nullptr)
         return Refused{ending->reply()};

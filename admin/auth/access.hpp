@@ -139,6 +139,8 @@ private:
     };
     [[nodiscard]] bool is_own_host(std::string_view host) const;
     [[nodiscard]] AccessRole anonymous_role(const std::string& address) const;
+    [[nodiscard]] std::variant<Caller, Refused> authorize(const http::Request& request, RolesNeeded needs,
+                                                          const Circumstances& given);
     [[nodiscard]] std::variant<Caller, Refused> identify(const http::Request& request, const Circumstances& given);
     [[nodiscard]] Caller certificate_holder(const http::Request& request, bool of_team) const;
     [[nodiscard]] std::variant<Caller, Refused> token_holder(const http::Request& request, std::string_view token,

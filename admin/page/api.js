@@ -1,9 +1,8 @@
 // Calls of the server's API, and the credentials for them.
 //
 // Credentials are kept in sessionStorage: they survive a reload, and are deleted when the tab is closed. They are sent
-//             in the Authorization header, which pages of other sites cannot set. The browser's own credentials
-//             (cookies, its cache for Basic) are not sent, because the browser would then show its own login prompt
-//             after a refusal.
+//             in the Authorization header, which pages of other sites cannot set. The browser adds its own: a
+//             client certificate, or a proxy's cookies. X-Requested-With keeps it from prompting after a refusal.
 
 const PREFIX = new URL('../..', import.meta.url).pathname.slice(0, -1); // the sub-path of a proxy, or empty
 const KEY = `zabd.credentials${PREFIX}`; // another sub-path may lead to another ensemble
@@ -61,7 +60,7 @@ export const onStale = (listener) => stale_listeners.add(listener);
 
 export function headers() {
     const known = credentials();
-    return known ? { Authorization: known.header } : {};
+    return { 'X-Requested-With': 'XMLHttpRequest', ...(known && { Authorization: known.header }) };
 }
 
 /// The URL of an API path, with a proxy's sub-path. Every request and link must use it.
@@ -117,7 +116,6 @@ async function linesAt(where) {
     refuseDots(where);
     const response = await fetch(where, {
         headers: headers(),
-        credentials: 'omit',
         cache: 'no-store',
     }).catch(() => {
         throw new ApiError(0, 'Unreachable', 'the server cannot be reached');
@@ -140,7 +138,7 @@ export function saveFile(lines, end, name) {
 
 async function call(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
     refuseDots(where);
-    const options = { method, headers: headers(), credentials: 'omit', cache: 'no-store' };
+    const options = { method, headers: headers(), cache: 'no-store' };
     options.signal = signal
         ? AbortSignal.any([signal, AbortSignal.timeout(timeout_ms)])
         : AbortSignal.timeout(timeout_ms);

@@ -78,7 +78,6 @@ async function open() {
     try {
         const response = await fetch(address('/api/v1/events', { path: [...mine.paths] }), {
             headers: headers(),
-            credentials: 'omit',
             cache: 'no-store',
             signal: mine.abort.signal,
         });

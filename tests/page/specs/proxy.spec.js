@@ -9,6 +9,7 @@ test('the page works behind nginx, and each sub-path has its own credentials', a
     page.on('pageerror', (error) => errors.push(error.stack));
     const name = 'a b?#%41+ü';
     const path = `/proxied/${name}`;
+    await page.context().addCookies([{ name: 'login', value: 'of-the-proxy', url }]);
 
     for (const prefix of ['', '/tools/zabd', '/with-host']) {
         await order('set', { path, data: 'first' });
@@ -17,7 +18,7 @@ test('the page works behind nginx, and each sub-path has its own credentials', a
         const streaming = page.waitForResponse((one) => one.url().includes(`${prefix}/api/v1/events?path=`));
         await press(page, 'Sign in');
         await expect(data(page)).toContainText('first');
-        await streaming;
+        expect(await (await streaming).request().headerValue('cookie')).toBe('login=of-the-proxy');
         await order('set', { path, data: 'second' });
         await expect(data(page)).toContainText('second');
 

@@ -337,6 +337,13 @@ TEST_CASE("a browser is asked for credentials at once", "[admin][access]") {
     CHECK(headers[0].second.starts_with("Basic "));
 }
 
+TEST_CASE("a page's own request causes no prompt of the browser", "[admin][access]") {
+    Guarded access{guarded_config()};
+    const auto decision =
+        access.caller_of(request("GET", {{"x-requested-with", "XMLHttpRequest"}}), AccessRole::kReader, kNow);
+    CHECK(refused(decision).response.headers.at(0).second.starts_with("Bearer "));
+}
+
 TEST_CASE("health and the page ask for nothing", "[admin][access]") {
     Guarded access{guarded_config()};
     CHECK(caller(access.caller_of(request(), AccessRole::kNobody, kNow)).role == AccessRole::kNobody);
