@@ -32,7 +32,8 @@ Refusal refusal_of(wire::ErrorCode error) {
             return {409, "NoChildrenForEphemerals", "an ephemeral node cannot have children"};
         case kEphemeralOnLocalSession:
             return {409, "EphemeralOnLocalSession", "ephemeral nodes need localSessionsUpgradingEnabled=true here"};
-        case kQuotaExceeded: return {409, "QuotaExceeded", "this would exceed a quota"};
+        case kQuotaExceeded:
+            return {409, "QuotaExceeded", "this would exceed the quota of the node's tenant, or one of setquota"};
         case kBadArguments: return {400, "BadArguments", "invalid path or argument"};
         case kInvalidAcl:
             return {400, "InvalidACL", "the ACL is invalid. The scheme auth needs a password or a certificate"};
