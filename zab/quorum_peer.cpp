@@ -390,6 +390,11 @@ bool QuorumPeer::leader_ignores_tenants() const {
 
 bool QuorumPeer::refuses_for_tenants(ServerId server) const { return impl_->tenant_guard.refuses(server); }
 
+bool QuorumPeer::refuses_for_replaced_data(ServerId server) const {
+    const auto* learner = impl_->leader ? impl_->leader->learners().find(server) : nullptr;
+    return learner != nullptr && learner->has_replaced_data();
+}
+
 // --- election --------------------------------------------------------------------------------------------------------
 
 void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {

@@ -100,6 +100,8 @@ public:
     [[nodiscard]] bool leader_ignores_tenants() const;
     /// See TenantGuard.
     [[nodiscard]] bool refuses_for_tenants(ServerId server) const;
+    /// We lead, and keep this server waiting: see kHasReplacedData.
+    [[nodiscard]] bool refuses_for_replaced_data(ServerId server) const;
     [[nodiscard]] Zxid zxid_proposed() const;  // last one in our log, durable or not
     [[nodiscard]] Zxid zxid_durable() const;
     [[nodiscard]] Zxid zxid_committed() const;

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace zabd::core {
@@ -68,6 +69,11 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
     return std::nullopt;
 }
 
+std::string_view why_refused(ServerId server, const zab::QuorumPeer& zab) {
+    if (zab.refuses_for_replaced_data(server)) return zab::kHasReplacedData;
+    return zab.serving() && zab.refuses_for_tenants(server) ? zab::kRefusedForTenants : "";
+}
+
 void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     const auto membership = zab.members().in_force().membership;
     record.voters = membership.voters();
@@ -88,9 +94,9 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
                                               ". Restart each member with the same server lines"});
     for (const auto& servers : {record.voters, record.observers})
         for (const auto server : servers)
-            if (zab.serving() && zab.refuses_for_tenants(server))
-                record.warnings.push_back({wire::WarningKind::kMembers,
-                                           zab::server_name(server) + " " + std::string(zab::kRefusedForTenants)});
+            if (const auto why = why_refused(server, zab); !why.empty())
+                record.warnings.push_back(
+                    {wire::WarningKind::kMembers, zab::server_name(server) + " " + std::string(why)});
     if (const auto server = zab.serves_replaced_history(); server && zab.serving())
         record.warnings.push_back(
             {wire::WarningKind::kHistory, "split brain: " + zab::server_name(*server) +

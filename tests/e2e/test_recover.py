@@ -13,6 +13,7 @@ from ensemble import Ensemble
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from starts import data_files, put_back
 from test_adoption import RECORDED
+from waiting import eventually, throughout
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -61,8 +62,10 @@ def test_a_zookeeper_member_that_was_left_out_keeps_its_data(tmp_path: pathlib.P
         ensemble.launch(2, 3)
         leader = ensemble[ensemble.await_leader()]
         ensemble.launch(1)
-        leader.await_in_log("is a ZooKeeper server with data from before the restore")
-        assert ensemble.mode(1) is None
+        refusal = "server=1 is a ZooKeeper server with data from before the restore"
+        eventually(lambda: refusal in leader.word("hlth"))
+        throughout(2, lambda: ensemble.mode(1) is None)
+        assert 0 < leader.log_text().count(refusal) < 10
         ensemble.kill(1)
         zabd("import", "--from", ensemble[1].data_dir, "--to", tmp_path / "kept")
         with harness.zabd(tmp_path / "reader", dataDir=tmp_path / "kept") as reader:

@@ -100,7 +100,8 @@ std::string PeerTimelines::why_foreign(ServerId server) const {
     if (!forked) {
         return server_name(server) +
                " has the history of another ensemble (cluster ID mismatch), so it cannot join this server. Decide "
-               "whose data to keep. Then stop the server whose data you discard, and move zabd/ out of its dataDir";
+               "whose data to keep. Then stop the server whose data you discard, and move zabd/ out of its dataDir, or "
+               "ZooKeeper's version-2";
     }
     return "the history has forked: " + server_name(server) + " has " + branch_text(received.branch) +
            ", and this server has " + branch_text(identity_.branch) +

@@ -126,11 +126,6 @@ std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const
             return against_leader(learner.name() + " has a history, and we have none");
         return against_learner("has the history of another ensemble");
     }
-    // ZooKeeper names no history, but every epoch of a restored one is above those that it replaces.
-    if (!info.zabd && learner.accepted() != 0 && learner.accepted() < replica_.hard_state().lineage.first.epoch())
-        return against_learner(
-            "is a ZooKeeper server with data from before the restore or recovery, which it would lose. Stop it, move "
-            "its version-2 aside, and start it again");
     // An empty server may have learnt the members of the history that ours replaces.
     const bool of_replaced = info.no_history && replica_.hard_state().lineage.unused(replica_.history().last());
     if (!members_.fixed() && !of_replaced &&

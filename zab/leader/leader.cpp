@@ -171,6 +171,10 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
     ZABD_ASSERT(learners_.find(*server_id(info->server)) == nullptr);  // a server has one link at most
     learner.introduce(*info, accepted, packet.type == PacketType::kObserverInfo);
     if (auto rejection = discovery_.examine(learner)) return handle_rejection(now, std::move(rejection), learner, out);
+    if (learner.has_replaced_data()) {  // its link stays, because ZooKeeper would dial again without a pause
+        out.emplace_back(Note{learner.name() + " " + std::string(kHasReplacedData), true});
+        return;
+    }
     if (is_welcome(learner.server())) return handle_rejection(now, discovery_.admit(now, learner, out), learner, out);
     out.emplace_back(Note{learner.name() + " is not a member, so it gets no data until a change of members names it"});
 }
@@ -186,7 +190,8 @@ void Leader::review_learners(Instant now, Outputs& out) {
     for (auto& [link, learner] : learners_) {
         if (learner.phase() >= LearnerHandler::Phase::kInfo) {
             learner.set_dismissed(now, !is_welcome(learner.server()), out);
-        } else if (learner.phase() == LearnerHandler::Phase::kUnlisted && is_welcome(learner.server())) {
+        } else if (learner.phase() == LearnerHandler::Phase::kUnlisted && is_welcome(learner.server()) &&
+                   !learner.has_replaced_data()) {
             admitted.push_back(&learner);
         }
     }

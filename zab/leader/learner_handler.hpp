@@ -112,6 +112,11 @@ public:
     [[nodiscard]] bool is_barred_by_tenants() const {
         return phase_ != Phase::kNew && !info_.enforces_tenants && replica_.hard_state().has_tenants;
     }
+    /// ZooKeeper names no history, but every epoch of a restored one is above those that it replaces.
+    [[nodiscard]] bool has_replaced_data() const {
+        return phase_ != Phase::kNew && !info_.zabd && accepted_ != 0 &&
+               accepted_ < replica_.hard_state().lineage.first.epoch();
+    }
     [[nodiscard]] bool votes() const { return votes_; }
     /// It counts for establishing the epoch, if only as a voter of a former list.
     [[nodiscard]] bool establishes() const {

@@ -75,8 +75,8 @@ TEST_CASE("a ZooKeeper server keeps the data of a history that a restore has rep
     if (c.restored) state.lineage = {.id = HistoryId{5}, .first = first};
     LeaderBench bench({.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
                       {.applied = first, .log_begin = first, .hard_state = state});
-    const auto rejection = bench.discovery.examine(bench.connect({.server = 2}, false, c.accepted));
-    CHECK((rejection && rejection->why.contains("version-2")) == c.refused);
+    CHECK(bench.connect({.server = 2}, false, c.accepted).has_replaced_data() == c.refused);
+    CHECK_FALSE(bench.connect({.server = 3, .zabd = true}, false, c.accepted).has_replaced_data());
 }
 
 }  // namespace
