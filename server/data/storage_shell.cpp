@@ -56,8 +56,8 @@ void log_storage_change(const std::string& line) { log_info("{}", line); }
 
 std::string advice_while_running(const config::Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is intact, so do not kill this server. It writes that tree beside the corrupt files, at "
-           "the latest when it stops. Check the disk and its free space";
+    return "Only its memory has the intact tree, so do not kill this server. Unless it rewrites its files within "
+           "seconds, free disk space for twice that tree, and restart it with SIGTERM, which rewrites them";
 }
 
 StorageShell::StorageShell(asio::io_context& io, const config::Config& config, CoreFeed& feed)

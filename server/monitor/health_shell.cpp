@@ -4,6 +4,7 @@
 #include "config/checks/member_warnings.hpp"
 #include "config/dynamic_files.hpp"
 #include "config/listeners.hpp"
+#include "server/data/storage_shell.hpp"
 #include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
@@ -135,7 +136,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     warn_of_certificates(warnings, stats);
     if (stats.archive) warn_of_archive(warnings, *stats.archive, config_.backup.log_interval);
     if (stats.checks.corrupt)
-        warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log, and do not kill it"});
+        warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. " + advice_while_running(config_)});
     add_file_warnings(record);
     warn_of_plaintext(warnings, config_, stats);
     if (closed.for_clients) warn_of_port(warnings, "a client port");

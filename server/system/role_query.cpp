@@ -44,7 +44,8 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     auto link = LocalLink::connect(kRoleSocket, data_dir);
     if (!link)
         return none(
-            "no server answers. Either none is running, or it is still loading its data, or runs in another network "
+            "no server answers. Either none is running, or it is still loading or saving its data, or runs in another "
+            "network "
             "namespace");
     link->set_timeout(kRoleWaitMax);
     const auto role = link->receive_text();

@@ -93,6 +93,7 @@ def test_a_standalone_server_only_reports_the_second_damage_of_a_day(tmp_path: p
         flip(server.data_dir / "zabd/checkpoint.1/data.mdb", PRECIOUS)
         eventually(lambda: metric(server, "zabd_data_damaged") == 1)
         throughout(2, lambda: metric(server, "zabd_repairs_total") == 1)
+        assert "restart it with SIGTERM" in server.server.word("hlth")
         create(server, "/later")
 
 
