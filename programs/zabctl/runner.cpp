@@ -38,11 +38,10 @@ asio::awaitable<void> run(Context& context, Command& command) {
         co_await print_first_event(context);
 }
 
-/// Otherwise `get PATH >FILE` would succeed on a full disk.
+/// Otherwise `get PATH >FILE` would succeed on a full disk. In the shell, all later commands fail too.
 void require_printed() {
-    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return;
-    std::clearerr(stdout);
-    throw Failure(kFailed, "the command has run, but its standard output could not be written");
+    if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+        throw Failure(kFailed, "the command has run, but standard output could not be written");
 }
 
 /// Asks as `can` does. A tenant's levels include each other, so the lowest one that is refused explains the failure.
@@ -88,12 +87,12 @@ Failure explained(EventLoop& loop, Context& context, const Command& command, Fai
 int run_invocation(EventLoop& loop, Context& context, const Invocation& invocation) {
     context.exit_code = kOk;
     if (!invocation.answer.empty()) context.output.raw(invocation.answer);
-    if (!invocation.command) return kOk;
     try {
-        loop.complete(run(context, *invocation.command));
+        if (invocation.command) loop.complete(run(context, *invocation.command));
         require_printed();
     } catch (...) {
-        const auto failure = explained(loop, context, *invocation.command, failure_of(std::current_exception()));
+        auto failure = failure_of(std::current_exception());
+        if (invocation.command) failure = explained(loop, context, *invocation.command, std::move(failure));
         context.exit_code = context.output.failure(failure);
     }
     return context.exit_code;

@@ -166,11 +166,12 @@ def test_the_root_of_a_chroot_is_emptied_only_on_request(ask, server, zk):
     assert zk.get_children("/chroot") == []
 
 
-@pytest.mark.parametrize("command", ["get /zookeeper", "ls -R /", "stat / --json", "du /", "export /", "status"])
+@pytest.mark.parametrize("command", ["get /zookeeper", "ls -R /", "stat / --json", "du /", "export /", "status",
+                                     "--help", ""])
 def test_output_that_cannot_be_written_is_a_failure(server, command):
     with open("/dev/full", "wb") as full:
         done = subprocess.run([binary(), "--server", server.address, *PATIENT, *command.split()], stdout=full,
-                              stderr=subprocess.PIPE, timeout=SECONDS, env=environment())
+                              input=b"ls /\nset / ''\n", stderr=subprocess.PIPE, timeout=SECONDS, env=environment())
     assert done.returncode == 1 and b"writ" in done.stderr
 
 
