@@ -39,9 +39,10 @@ export function whySlow(chosen, go, who, showMissing) {
         const load = await get('/api/v1/load', { ...ALL, seconds, at, group, by: chosen.clients, limit: ROWS }, signal);
         showMissing(load.missing);
         const known_from = Math.max(...load.servers.map((server) => server.known_from_ms));
-        const gap = `Loads are complete only from ${time(known_from)} on: a server keeps them for a week, or until it restarts.`;
+        const gap = `Requests, stages, clients and nodes are complete only from ${time(known_from)} on: a server keeps them for a week, or until it restarts.`;
         verdict.replaceChildren(verdictOf(load), known_from > load.from_ms ? h('span.quiet', ` ${gap}`) : '');
-        stages.show(load.servers, load.servers.length, 'Average / maximum. The latency is that of reads and writes.');
+        const servers = load.servers.map((row) => (row.known_from_ms > (at ?? Infinity) ? { ...row, requests: null } : row));
+        stages.show(servers, servers.length, 'Average / maximum. The latency is that of reads and writes.');
         const rows = load.clients.map((row) => ({ ...row, share: Math.round((100 * row.cost_us) / (load.cost_us || 1)) }));
         clients.show(rows, load.clients_total);
         return load;
@@ -102,7 +103,7 @@ class Listing {
         this.table.update(rows);
         const cut = rows.length < total ? `The first ${count(rows.length)} of ${count(total)}. ` : '';
         this.remark.textContent = cut + remark;
-        if (!rows.length) this.element.replaceChildren(empty('None'), this.remark);
+        if (!rows.length) this.element.replaceChildren(empty('None known'), this.remark);
         else if (!this.element.contains(this.table.element)) this.element.replaceChildren(this.table.element, this.remark);
     }
 
@@ -126,7 +127,7 @@ const timed = (average, highest, title, show = micros) =>
 
 const STAGE_COLUMNS = [
     serverColumn,
-    { title: 'Requests', right: true, cell: (row) => count(row.requests) },
+    { title: 'Requests', right: true, cell: (row) => (row.requests === null ? 'unknown' : count(row.requests)) },
     {
         title: 'Latency',
         right: true,

@@ -91,7 +91,8 @@ test('the heaviest client stands at the top, and can be limited and closed there
 
     await page.getByLabel('Until').fill('2020-01-02T03:04');
     await page.getByRole('button', { name: 'Show', exact: true }).click();
-    await expect(page.locator('.verdict')).toHaveText(/^No write is known in this time range\. Loads are complete only from /);
+    await expect(page.locator('.verdict')).toHaveText(/^No write is known in this time range\. Requests.* are complete only from /);
+    await expect(page.getByRole('table', { name: 'Stages' })).toContainText('unknown');
     await expect(page.getByRole('region', { name: 'Heaviest clients' })).not.toContainText(session);
     await expect(page.getByRole('region', { name: 'Busiest nodes' })).toContainText('None');
 });
