@@ -178,8 +178,7 @@ void add_session_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.memoryMaxMiB", as_number(config.memory_bytes_max, {.min = 64, .unit = "MiB", .or_zero = true}),
              "the [memory limit](limits.md#memory-and-heap-size), at least 64; 0: the system's");
     keys.add("zabd.limit.*", as_limit_rule(core.limit_rules),
-             "a named [rate limit or other limit for a tenant](limits.md#rate-limits-for-tenants)",
-             {.controls_access = true});
+             "a named [rate limit or other limit](limits.md#rate-limits-for-tenants)", {.controls_access = true});
     keys.add("extendedTypesEnabled", as_flag(core.prepare.extended_types), "allow TTL nodes");
     keys.add("reconfigEnabled", as_bool(core.zab.reconfig_enabled),
              "allow [dynamic reconfiguration](operations.md#add-remove-or-replace-a-server), which rewrites `zoo.cfg`",
@@ -488,7 +487,8 @@ void add_backup_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.scrub.MiBPerSecond", as_number(backup.scrub_mebibytes_per_second, {.min = 1}),
              "rate limit for these checks");
     keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),
-             "a server repairs its data automatically. `false`: it only reports the fault, and exits with code 3 if "
+             "a server repairs its data automatically. `false`: while it runs, it only reports the fault, and exits "
+             "with code 3 if "
              "its data directory is stale");
 }
 

@@ -96,6 +96,7 @@ class Site(Ensemble):
     def type(self, number: int, block: str, values: Mapping[str, str] | None = None, answer: str = "") -> str:
         """Returns what the commands print. They must succeed, unless the answer to their question is no."""
         self.typed.add(block)
+        block = block.replace(" && systemctl ", "\nsystemctl ")        # a failure ends the procedure anyway
         block = filled(COMMAND.sub(self._unless_omitted, block), values or {})
         if number == DOWN and self._postponed is not None:
             self._postponed.append((block, answer))

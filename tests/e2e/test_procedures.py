@@ -247,7 +247,7 @@ def schedule_backups(site, commands):
     for name, days in (("expired.base", 14.1), ("kept.base", 13.9)):
         (backups / name).touch()
         os.utime(backups / name, (0, time.time() - days * 24 * 3600))
-    site.type(1, commands.replace("\nEND\n", "\nEND\n! "), {"$(cat /etc/zabd/operator-token)": "wrong"})
+    site.type(1, commands.replace("\nEND\n", "\nEND\n! "), {"zabctl backup": "ZABD_TOKEN=wrong zabctl backup"})
     assert (backups / "expired.base").exists()
     site.type(1, commands)
     site.expect(not (backups / "expired.base").exists(), "the job has not run")
@@ -379,7 +379,7 @@ def promote_and_fail_back(site, promote, add, demote):
     site.type(4, demote)
 
 
-@procedure("recovery.md#the-server-refuses-to-start", before=sole_voter, after=(1,), keys=ENSEMBLE_OF_ONE,
+@procedure("recovery.md#a-standalone-server-or-sole-voter-refuses-to-start", before=sole_voter, after=(1,), keys=ENSEMBLE_OF_ONE,
            ends_sessions=True)
 def salvage_corrupt_files(site, commands):
     site.give_up_later_writes()

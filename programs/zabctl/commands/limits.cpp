@@ -91,8 +91,8 @@ class LimitsCommand : public Command {
             ->check(CLI::IsMember({"list", "set", "remove", "rm"}).description(""));
         app.add_option("name", name_, "Name of the rule: letters, digits, - and _")->type_name("NAME");
         app.add_option("rule", rule_words_,
-                       "Limits, then the tenant. Limits: requests=N and bytes=N (per second), sessions=N, watches=N, "
-                       "ephemerals=N. Tenant: 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'")
+                       "Limits, then their scope. Limits: requests=N and bytes=N (per second), sessions=N, watches=N, "
+                       "ephemerals=N. Scope: 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'")
             ->type_name("RULE");
     }
 
@@ -136,8 +136,7 @@ class LimitsCommand : public Command {
 }  // namespace
 
 CommandEntry limits_command() {
-    return entry<LimitsCommand>("limits",
-                                "Lists, sets or removes per-tenant rate limits and resource limits in a zabd ensemble");
+    return entry<LimitsCommand>("limits", "Lists, sets or removes rate limits and resource limits in a zabd ensemble");
 }
 
 }  // namespace zabd::zabctl

@@ -233,7 +233,7 @@ class TenantCommand : public Command {
         };
         identities("read",
                    "Let this identity read: x509:SUBJECT, sasl:USER, digest:USER:HASH, ip:NETWORK, "
-                   "token:application, token:reader or world:anyone. Repeatable");
+                   "token:NAME, token:application, token:reader or world:anyone. Repeatable");
         identities("write", "Let it read and write");
         identities("manage",
                    "Let it also set ACLs, and see audit records and past states (default of add, without "
