@@ -334,11 +334,12 @@ void Clients::state_replaced(Outputs& out) {
     feeds_.state_replaced();
     snapshots_.state_replaced();
     replies_.seal_events();
-    lock_queues_.drop_all();
-    queue_lock_events(core_.zxid_applied());
     limiter_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
     credentials_.review(out);
     handshakes_.state_replaced(out);
+    // Only now, when the clients are closed: one that saw this zxid would not ask for the events that it has missed.
+    lock_queues_.drop_all();
+    queue_lock_events(core_.zxid_applied());
 }
 
 // --- time, and deferred work -----------------------------------------------------------------------------------------

@@ -77,6 +77,7 @@ zabd_sim_test(feeds-crowded-long sim-long zabd-sim --feeds --crowded --from 15 -
 zabd_sim_test(feeds-restore-long sim-long zabd-sim --feeds --restore --from 7 --seeds 60 --report --floors)
 zabd_sim_test(feeds-reconfig-long sim-long zabd-sim --feeds --reconfigure --seeds 100 --report)
 zabd_sim_test(local-clients sim-full zabd-sim --local-clients --seeds 40)
+zabd_sim_test(queues-watch-across-a-snapshot sim zabd-sim --local-clients --queues --seed 259)
 zabd_sim_test(local-clients-long sim-long zabd-sim --local-clients --queues --from 41 --seeds 300)
 zabd_sim_test(racing-reads sim-full zabd-sim --racing-reads --seeds 40)
 zabd_sim_test(racing-reads-long sim-long zabd-sim --racing-reads --from 41 --seeds 300)

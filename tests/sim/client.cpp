@@ -246,13 +246,15 @@ void Client::on_bytes(std::string_view bytes) {
 
 void Client::take(std::string_view frame) {
     const auto heard = decode_heard(frame);
-    if (heard.event && wire::is_lock_event(heard.event->type)) {
+    const bool is_lock_event = heard.event && wire::is_lock_event(heard.event->type);
+    const bool is_batch = heard.header.xid == wire::kXidFeed;
+    if (is_lock_event || is_batch) zxid_seen_ = std::max(zxid_seen_, heard.header.zxid);  // as client/protocol.cpp does
+    if (is_lock_event) {
         stage_.trace.event("client {} sees event {} {}", id_, static_cast<int>(heard.event->type), heard.event->path);
-        zxid_seen_ = std::max(zxid_seen_, heard.header.zxid);
         return contender_.on_event(heard.event->type);
     }
     if (heard.event) return take_event(*heard.event, heard.header.zxid == kZxidUnknown);
-    if (heard.header.xid == wire::kXidFeed) return options_.follower->on_batch(batch_of(heard.header, heard.body));
+    if (is_batch) return options_.follower->on_batch(batch_of(heard.header, heard.body));
     if (heard.header.xid != kXidLogin) take_reply(heard.header, heard.body);
 }
 
