@@ -248,6 +248,7 @@ void LookupCarrier::ask() {
         if (lookup != lookups_) return;
         if (!batch) {
             follower_.on_loss();
+            server_ = nullptr;  // it may be no member any more
         } else if (action != Action::kClose) {
             action == Action::kFollow ? follower_.on_batch(*batch) : follower_.on_page(*batch);
         }

@@ -10,6 +10,8 @@ namespace {
 
 constexpr Duration kLookEvery = milliseconds(100);
 
+Zxid applied_by(const Server* server) { return server->core().inspect().zxid_applied(); }
+
 bool serves_in(const Server& server, const std::vector<const Server*>& group) {
     const auto status = server.status();
     return status.serving && std::ranges::any_of(group, [&](const Server* leader) {
@@ -27,14 +29,19 @@ void Liveness::start() {
 void Liveness::look() {
     if (auto group = judged_group(); group != group_) {
         group_ = std::move(group);
-        waits_since_.clear();
+        waits_.clear();
     }
     for (const auto* server : group_) {
         if (serves_in(*server, group_)) {
-            waits_since_.erase(server->id());
+            waits_.erase(server->id());
             continue;
         }
-        const auto since = waits_since_.try_emplace(server->id(), stage_.queue.now()).first->second;
+        const Wait begun{stage_.queue.now(), applied_by(std::ranges::max(group_, {}, applied_by))};
+        auto& [since, committed, durable, applied] = waits_.try_emplace(server->id(), begun).first->second;
+        if (applied < committed && (server->zxid_durable() > durable || applied_by(server) > applied))
+            since += kLookEvery;
+        durable = std::max(durable, server->zxid_durable());
+        applied = std::max(applied, applied_by(server));
         if (stage_.queue.now() - since >= kBound)
             violated("I-SOON", fmt::format("server {} can reach a quorum, and has not served since {} ms",
                                            number(server->id()), since.count() / 1000));

@@ -3,7 +3,8 @@
 // Rules     The check covers the members of a group that is a quorum, in which all are well, have a history and reach
 //           each other. Each other voter must be down, stopped, or cut off from all of them: one that is only half
 //           there may be elected.
-// Time      counts from the last change of the group, or the last fault in it.
+// Time      counts from the last change of the group, or the last fault in it. It stands still while the member logs or
+//           applies what was committed before that.
 #pragma once
 
 #include "tests/sim/mesh.hpp"
@@ -29,6 +30,13 @@ public:
 private:
     using Group = std::vector<const Server*>;
 
+    struct Wait {
+        Time since;
+        Zxid committed;  // by then
+        Zxid durable{};
+        Zxid applied{};
+    };
+
     void look();
     /// Empty: there is none.
     [[nodiscard]] Group judged_group() const;
@@ -40,7 +48,7 @@ private:
     const std::vector<std::unique_ptr<Server>>& servers_;
     const Mesh& mesh_;
     Group group_;
-    std::map<ServerId, Time> waits_since_;
+    std::map<ServerId, Wait> waits_;
 };
 
 }  // namespace zabd::sim

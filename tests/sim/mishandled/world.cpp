@@ -4,6 +4,7 @@
 #include "tests/sim/operator.hpp"
 #include "tests/sim/partitions.hpp"
 #include "zab/branches.hpp"
+#include "zab/configuration.hpp"
 #include "zab/configuration_tracker.hpp"
 
 #include <algorithm>
@@ -298,6 +299,12 @@ Server* World::leader() const {
 /// Whether the untouched members are a majority, and the newest of them has all that they and the archive insist on.
 bool World::has_untouched_majority() const {
     if (2 * touched_.size() > members_.size()) return false;
+    // Two that ran alone and then swapped disks win the elections in turn, and each waits for the other's consent.
+    const auto has_anothers_record = [](const auto* member) {
+        const auto stored = zab::quorums_of(zab::recorded_members(member->server->hard_state().members));
+        return stored && stored->voters().size() == 1 && !stored->votes(member->server->id());
+    };
+    if (std::ranges::count_if(touched_, has_anothers_record) > 1) return false;
     std::vector<const Server*> untouched;
     for (const auto& member : members_)
         if (std::ranges::count(touched_, &member) == 0) untouched.push_back(member.server.get());
