@@ -101,6 +101,7 @@ def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, 
             create_all(link, [wire.create(node(i), b"x" * NODE_SIZE) for i in range(NODES)])
             link.result(Op.CLOSE_SESSION)
         churns = [Churn(ensemble[n], seed + n) for n in (2, 3)]
+        ensemble.eventually(lambda: not any(ensemble[3].data_dir.glob("zabd/log/*0001.log")), "the log is still whole")
         for _ in range(2):
             ensemble.kill(1)
             ensemble.wipe(1)
