@@ -250,6 +250,7 @@ private:
         // After an in-place migration the server starts: it fences ZooKeeper, and warns with the configured limit.
         if (options_.to != options_.from) {
             if (const auto warning = large.warning()) note(*warning);
+            target.keep_marker();  // the fence is the first thing that is written
             target.add_file(options_.to / storage::kZookeeperVersion);
             ZABD_TRY(storage::fence_zookeeper(options_.to));
         }
