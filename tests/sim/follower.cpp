@@ -162,7 +162,7 @@ void Follower::on_batch(const FeedBatch& batch) {
     if (status == BatchStatus::kInterrupted) stage_.fed.add(Fed::kInterruption);
     if (status == BatchStatus::kTooOld) stage_.fed.add(Fed::kTooOld);
     if (status == BatchStatus::kNoAuth) stage_.fed.add(Fed::kNoAuth);
-    if (status == BatchStatus::kTooOld || status == BatchStatus::kNoAuth) {
+    if (status == BatchStatus::kTooOld || status == BatchStatus::kNoAuth || status == BatchStatus::kOtherHistory) {
         state_ = State::kEmpty;
     } else if (options_.uses_lookups || (status != BatchStatus::kMore && status != BatchStatus::kComplete)) {
         state_ = State::kAsks;

@@ -45,7 +45,9 @@ void Server::look_up(const core::SubtreeQuery& query, Caller caller, Duration wa
         static const std::vector<wire::Id> kSuper{{"super", ""}};
         const ConnectionId connection{++connection_last_};
         const auto applied = core().inspect().zxid_applied();
-        subtree_lookups_.emplace(connection, SubtreeLookup{done, applied < query.request.after.zxid});
+        const auto position = query.request.after.zxid;
+        const bool is_restored_state = hard_state().lineage.restored() && position == hard_state().lineage.first;
+        subtree_lookups_.emplace(connection, SubtreeLookup{done, applied < position || is_restored_state});
         const bool is_super = caller == Caller::kSuper || stage_.planted.is(Bug::kFeedIgnoresAcls);
         auto given = query;
         if (auto& after = given.request.after.zxid; stage_.planted.is(Bug::kFeedFromNow))

@@ -49,10 +49,12 @@ struct FeedBatch {
     wire::BatchHead head;
     std::string entries;
     ServerId server{};
-    Zxid sent_first{};    // the server has sent it in a state from this one
-    Zxid sent_last{};     // to this one
-    Zxid log_begin{};     // no log of that server has begun later
-    bool lagged = false;  // the server had not applied the position when it was asked
+    Zxid sent_first{};  // the server has sent it in a state from this one
+    Zxid sent_last{};   // to this one
+    Zxid log_begin{};   // no log of that server has begun later
+    /// The server had not applied the position when it was asked. Or that is a restored state, whose id changes if the
+    /// members were restored one by one.
+    bool lagged = false;
 };
 
 struct ViewNode {
