@@ -36,6 +36,7 @@ STATUS = r"zabctl status(?: --wait| --wide)?|zabd --status \S+"
 OWN_STEP = re.compile(rf"^(systemctl .*|{STATUS})(?: +#.*)?\n", re.MULTILINE)
 COMMAND = re.compile(r"if (?s:.*?)\nfi|.*<<'END'(?s:.*?)\nEND|(?:.*\\\n)*.+")
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
+ADDED = re.compile(r"zabctl members (?:add|replace \d) 'server\.(\d)=")
 NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
 
 
@@ -163,8 +164,8 @@ class Site(Ensemble):
             if len(self.awake()) > 1:
                 self.await_all_in()
 
-    def await_service(self) -> None:
-        self.eventually(lambda: all(self.modes().values()), "not all serve")
+    def await_service(self, *but: int) -> None:
+        self.eventually(lambda: all(mode or n in but for n, mode in self.modes().items()), "not all serve")
 
     def give_up_later_writes(self) -> None:
         """Every running member gets the ledger. Further entries may be lost, until keep_later_writes()."""
@@ -204,11 +205,12 @@ class Site(Ensemble):
         elif re.fullmatch(STATUS, step):
             self._await_status(number, step)
         else:
+            added = [int(one) for one in ADDED.findall(step)]       # they serve only after this step
             if self._fault.kills and NEEDS_SERVICE.search(step):
-                self.await_service()
+                self.await_service(*added)
             code, printed = self._shell(number, step, answer)
             if code != 0 and self._heed_refusal(printed):
-                self.await_service()
+                self.await_service(*added)
                 code, printed = self._shell(number, step, answer)
             self.expect(code == (1 if answer == "no" else 0), printed)
 

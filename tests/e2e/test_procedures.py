@@ -100,7 +100,7 @@ def status(site, commands):
     site.type(1, commands)
 
 
-@procedure(BOOTSTRAP, before=None)
+@procedure(BOOTSTRAP, before=None, refusal=NAMES_THE_MEMBER)
 def bootstrap(site, *_):
     three_members(site)
 
