@@ -24,6 +24,8 @@ void mark_as_new(ClusterSecret& key, std::uint64_t number) {
     store_big_endian(key.data() + kNumberAt, number);
 }
 
+void remove_mark(ClusterSecret& key) { std::fill_n(key.begin() + kMarkAt, kMark.size(), 0); }
+
 ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random) {
     std::copy_n(random.begin(), kMarkAt, key.begin());
     return key;

@@ -15,6 +15,7 @@ namespace zabd::wire {
 void mark_as_new(ClusterSecret& key);
 /// The same, with this number for the ensemble.
 void mark_as_new(ClusterSecret& key, std::uint64_t number);
+void remove_mark(ClusterSecret& key);
 
 /// Key rotation: replaces the first 16 bytes with those of `random`. The ensemble's number stays.
 [[nodiscard]] ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random);

@@ -124,6 +124,13 @@ void HardStateTracker::begin_standalone(Epoch above, Outputs& out) {
     if (state != state_) save(state, out);
 }
 
+void HardStateTracker::forget_unused_history(const LogState& log) {
+    ZABD_ASSERT(!saving());
+    if (!state_.has_history || state_.accepted_epoch != 0 || log.last != Zxid{} || state_.fenced) return;
+    state_.has_history = false;
+    wire::remove_mark(state_.secret);
+}
+
 void HardStateTracker::fence(Outputs& out) {
     ZABD_ASSERT(state_.has_history);
     auto state = state_;

@@ -94,6 +94,9 @@ public:
     /// A standalone server has no epoch to enter, so its history counts from its first start. If it begins a
     /// history, its zxids have an epoch beyond `above`.
     [[gnu::cold]] void begin_standalone(Epoch above, Outputs& out);
+    /// At the start of a member. A directory on which only an unused standalone server has run, such as the package's,
+    /// then counts as empty. Otherwise a quorum of these would begin an ensemble without the other voters.
+    void forget_unused_history(const LogState& log);
     /// Our history must not serve any more (succession.hpp).
     [[gnu::cold]] void fence(Outputs& out);
     [[gnu::cold]] void rotate_key(const ClusterSecret& key, Outputs& out);

@@ -221,6 +221,7 @@ void QuorumPeer::Impl::on(const Start& start, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
     confirmed_at = now;
+    if (members.joint().voters().size() > 1) hard_state.forget_unused_history(replica.log_state());
     consistency_check.start();
     succession.set_wall_clock(start.wall);
     evidence.start();

@@ -132,3 +132,18 @@ def test_a_file_initialize_that_was_not_needed_is_removed(make_ensemble: Make) -
     file.touch()
     ensemble.launch(3)
     ensemble.eventually(lambda: not file.exists(), "the file stays")
+
+
+def test_unused_standalone_directories_are_no_quorum(make_ensemble: Make, tmp_path: pathlib.Path) -> None:
+    """The package starts a standalone server on each machine."""
+    ensemble = make_ensemble()
+    for number in (1, 2, 3):
+        with harness.zabd(tmp_path / f"alone{number}", dataDir=ensemble[number].data_dir) as alone:
+            if number == 1:
+                create(alone, "/kept", b"data")
+    ensemble.launch(2, 3)
+    ensemble[3].await_in_log("A new ensemble begins when all its voters")
+    assert ensemble.mode(2) is None and ensemble.mode(3) is None
+    ensemble.launch(1)
+    ensemble.await_all_in()
+    assert read(ensemble[3], "/kept") == b"data"
