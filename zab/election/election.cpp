@@ -161,7 +161,8 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     if (leads && reconfigurable_ && !membership_.may_lead(self_) && peer_timelines_.may_lead(message.from))
         return decide(vote_of(received));
     // Its quorum may not be enough without us: the members are changing, or a follower's disk hangs.
-    const bool concedes = reconfigurable_ || (eligibility_ == Eligibility::kHistory && now - begun_at_ > kRivalTime);
+    const bool is_rival = now - begun_at_ <= kRivalTime && !is_newer(vote_of(received), own_);
+    const bool concedes = reconfigurable_ || (eligibility_ == Eligibility::kHistory && !is_rival);
     if (leads && concedes && std::pair(received.leader, received.round) != last_winner_)
         tally_.note_settled(message.from, {vote_of(received), received.round, received.state});
     update_eligibility(now, out);
