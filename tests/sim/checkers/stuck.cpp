@@ -18,11 +18,16 @@ void StuckChecker::on_batch_end(const BatchEnd& end, const Model&) {
 
 void StuckChecker::on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) {
     constexpr int kTimesMax = 10;  // it is not suspected while a write before it is lost as well
-    if (packet.type == wire::PacketType::kFollowerInfo || packet.type == wire::PacketType::kObserverInfo)
+    if (packet.type == wire::PacketType::kFollowerInfo || packet.type == wire::PacketType::kObserverInfo) {
         link_broken_ = false;
-    if (!is_poison(packet) || std::exchange(link_broken_, true)) return;
+        first_on_link_.clear();
+    }
+    if (packet.type != wire::PacketType::kRequest) return;
     const auto request = wire::decode_request(packet.data.view());
-    if (++forwarded_[{request->session, request->xid}] > kTimesMax)
+    if (!request) return;
+    const auto first = first_on_link_.try_emplace(request->session, request->xid).first->second;
+    if (!is_poison(packet) || std::exchange(link_broken_, true)) return;
+    if (++forwarded_[{request->session, first}] > kTimesMax)
         violated("I-STUCK", fmt::format("server {} sends xid {} of session {:#x} more than {} times", number(server),
                                         request->xid, number(request->session), kTimesMax));
 }

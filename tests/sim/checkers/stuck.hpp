@@ -36,7 +36,8 @@ private:
     Millis stalled_{0};
     std::optional<Instant> last_stalled_batch_;  // by the server's clock; nullopt after a pause
     bool link_broken_ = false;
-    std::map<std::pair<SessionId, Xid>, int> forwarded_;
+    std::map<SessionId, Xid> first_on_link_;
+    std::map<std::pair<SessionId, Xid>, int> forwarded_;  // how often a link broke that began with this request
 };
 
 }  // namespace zabd::sim
