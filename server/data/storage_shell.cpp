@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "config/stored_members.hpp"
 #include "server/data/disk_full_retry.hpp"
+#include "server/system/corruption_advice.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/log/sync_probe.hpp"
@@ -53,12 +54,6 @@ Result<void> check_directories(const config::Config& config) {
 }
 
 void log_storage_change(const std::string& line) { log_info("{}", line); }
-
-std::string advice_while_running(const config::Config& config) {
-    if (!votes_alone(config)) return "This member needs the state of the others";
-    return "Only its memory has the intact tree, so do not kill this server. Unless it rewrites its files within "
-           "seconds, free disk space for twice that tree, and restart it with SIGTERM, which rewrites them";
-}
 
 StorageShell::StorageShell(asio::io_context& io, const config::Config& config, CoreFeed& feed)
     : io_(io),

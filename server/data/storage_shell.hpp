@@ -35,10 +35,6 @@ Result<void> check_directories(const config::Config& config);
 /// The server's storage::Report.
 void log_storage_change(const std::string& line);
 
-/// Advice for corruption that a running server has found. Call it on the core thread, which may change the members in
-/// `config`.
-[[nodiscard]] std::string advice_while_running(const config::Config& config);
-
 /// Callbacks of StorageShell::open(), for the owner that creates the core.
 struct RecoveryCallbacks {
     /// Receives the state of the checkpoint, or that at HotStart::committed.

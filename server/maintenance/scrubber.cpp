@@ -4,6 +4,7 @@
 #include "core/imported_state.hpp"
 #include "server/data/data_access.hpp"
 #include "server/data/storage_shell.hpp"
+#include "server/system/corruption_advice.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/backup/file_stream.hpp"
 #include "storage/disk/file.hpp"

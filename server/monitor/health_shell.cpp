@@ -4,7 +4,7 @@
 #include "config/checks/member_warnings.hpp"
 #include "config/dynamic_files.hpp"
 #include "config/listeners.hpp"
-#include "server/data/storage_shell.hpp"
+#include "server/system/corruption_advice.hpp"
 #include "server/system/hung_files.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"

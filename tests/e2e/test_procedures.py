@@ -379,8 +379,8 @@ def promote_and_fail_back(site, promote, add, demote):
     site.type(4, demote)
 
 
-@procedure("recovery.md#a-standalone-server-or-sole-voter-refuses-to-start", before=sole_voter, after=(1,), keys=ENSEMBLE_OF_ONE,
-           ends_sessions=True)
+@procedure("recovery.md#a-standalone-server-or-sole-voter-refuses-to-start", before=sole_voter, after=(1,),
+           keys=ENSEMBLE_OF_ONE, ends_sessions=True)
 def salvage_corrupt_files(site, commands):
     site.give_up_later_writes()
     create(site[1], "/rotten", data=b"these bytes rot")

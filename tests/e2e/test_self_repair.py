@@ -74,7 +74,7 @@ def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) ->
 
 
 @pytest.mark.parametrize("pattern", ["zabd/log*/*1.log", "zabd/checkpoint*/data.mdb"])
-def test_a_standalone_server_rewrites_damaged_files_and_keeps_its_sessions(tmp_path: pathlib.Path, pattern: str) -> None:
+def test_a_standalone_server_rewrites_damaged_files_and_keeps_sessions(tmp_path: pathlib.Path, pattern: str) -> None:
     with admin_server(tmp_path, SCRUBBING) as server:
         writer = Writer("orders", [server.server])
         rot(server, pattern)
@@ -83,7 +83,7 @@ def test_a_standalone_server_rewrites_damaged_files_and_keeps_its_sessions(tmp_p
         writer.stop()
         server.kill()
         assert lost([writer], server.start()) == [] and len(writer.sessions) == 1
-        assert tree_of(server.server)["/precious"][0].startswith(PRECIOUS)
+        assert tree_of(server.server)["/precious"][0] == PRECIOUS + bytes(10_000)
 
 
 def test_a_standalone_server_only_reports_the_second_damage_of_a_day(tmp_path: pathlib.Path) -> None:
