@@ -488,8 +488,7 @@ void add_backup_keys(KeyTable& keys, Config& config) {
              "rate limit for these checks");
     keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),
              "a server repairs its data automatically. `false`: while it runs, it only reports the fault, and exits "
-             "with code 3 if "
-             "its data directory is stale");
+             "with code 3 if its data directory is stale");
 }
 
 void add_process_keys(KeyTable& keys, Config& config) {

@@ -12,8 +12,7 @@ namespace zabd::zab {
 /// Follows a server's name.
 inline constexpr std::string_view kHasReplacedData =
     "is a ZooKeeper server with data from before the restore or recovery, which it would lose by joining. Stop it, "
-    "move "
-    "its version-2 aside, and start it again";
+    "move its version-2 aside, and start it again";
 
 struct LearnerStatus {
     ServerId server{};

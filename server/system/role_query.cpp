@@ -45,8 +45,7 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     if (!link)
         return none(
             "no server answers. Either none is running, or it is still loading or saving its data, or runs in another "
-            "network "
-            "namespace");
+            "network namespace");
     link->set_timeout(kRoleWaitMax);
     const auto role = link->receive_text();
     if (!role) return none("its server does not answer");
