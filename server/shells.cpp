@@ -85,8 +85,10 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
     const auto status = core_->inspect().status();
-    log_info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
-             status.nodes, status.sessions, records, storage_.torn_bytes());
+    // A member applies its log only once a leader has committed it, so the counts may be those of an earlier zxid.
+    log_info("recovered zxid={} nodes={} sessions={} counted_at={} log_records={} torn_bytes={}",
+             hex(status.zxid_proposed), status.nodes, status.sessions, hex(status.zxid_applied), records,
+             storage_.torn_bytes());
     memory_.log_limit();
     return {};
 }
