@@ -86,6 +86,21 @@ def test_a_standalone_server_rewrites_damaged_files_and_keeps_sessions(tmp_path:
         assert tree_of(server.server)["/precious"][0] == PRECIOUS + bytes(10_000)
 
 
+@pytest.mark.parametrize("pattern", ["zabd/log*/*1.log", "zabd/checkpoint*/data.mdb"])
+def test_an_ensembles_sole_voter_rewrites_damaged_files(tmp_path: pathlib.Path, pattern: str) -> None:
+    with Ensemble(tmp_path, voters=1, observers=1, config=SCRUBBING | {"standaloneEnabled": "false"}) as ensemble:
+        writer = Writer("orders", [ensemble[1]])
+        rot(ensemble[1], pattern)
+        ensemble[1].await_in_log("written anew from memory")
+        writer.wait_for_progress()
+        writer.stop()
+        ensemble.kill(1)
+        ensemble.launch(1)
+        ensemble.await_converged()
+        assert lost([writer], ensemble[1]) == [] and len(writer.sessions) == 1
+        assert ensemble.tree(2)["/precious"][0] == PRECIOUS + bytes(10_000)
+
+
 def test_a_standalone_server_only_reports_the_second_damage_of_a_day(tmp_path: pathlib.Path) -> None:
     with admin_server(tmp_path, SCRUBBING) as server:
         rot(server, "zabd/checkpoint*/data.mdb")
