@@ -96,6 +96,7 @@ class Kubernetes:
     def run(self, program: str, *arguments: object, timeout: float = 120) -> str:
         """Of kubectl, helm and kustomize."""
         assert self._nodes.is_alive()
+        assert [one.args for one in self._processes if one.poll() is not None] == []
         environment = {**os.environ, "KUBECONFIG": str(self._directory / "kubeconfig"), "HOME": str(self._directory)}
         return harness.run(str(PROGRAMS / program), *map(str, arguments), timeout=timeout, env=environment)
 
@@ -164,14 +165,19 @@ class Kubernetes:
                                                     stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT))
 
     def _await_api(self) -> None:
+        """The controller manager ends if the API server is not healthy within 10 s."""
         def answers() -> bool:
             with contextlib.suppress(OSError, http.client.HTTPException, Refused):
+                self._request("GET", "/healthz")
                 self.get("/api/v1/namespaces/default")
                 return True
             return False
         eventually(answers, lambda: (self._directory / "kube-apiserver.log").read_text()[-3000:], START_SECONDS)
 
     def _ask(self, method: str, path: str, body: Any = None, kind: str = "application/json") -> Any:
+        return json.loads(self._request(method, path, body, kind))
+
+    def _request(self, method: str, path: str, body: Any = None, kind: str = "application/json") -> bytes:
         with self._api_lock, contextlib.ExitStack() as on_error:
             connection = on_error.enter_context(contextlib.closing(self._api))      # the next request opens it again
             headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": kind}
@@ -181,7 +187,7 @@ class Kubernetes:
             if answer.status >= 300:
                 raise Refused(answer.status, f"{method} {path}: {text.decode()}")
             on_error.pop_all()
-            return json.loads(text)
+            return text
 
     def _set_status(self, path: str, status: dict[str, Any]) -> None:
         self._ask("PATCH", f"{path}/status", {"status": status}, "application/strategic-merge-patch+json")
