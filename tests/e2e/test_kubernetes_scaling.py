@@ -168,7 +168,8 @@ def test_observers_come_and_go(release: Release) -> None:
 def test_a_pod_without_a_vote_is_not_ready(release: Release) -> None:
     release.start("replicas=1")
     release.cluster.run("kubectl", "scale", "statefulset", release.name, "--replicas=2")
-    release.await_that(lambda: len(release.running()) == 2 and release[1].serves())
+    release.await_that(lambda: len(release.running()) == 2)
+    release[1].await_log("leads an ensemble that does not list this server")
     throughout(5, lambda: not release[1].ready, release.cluster.logs)       # two probes
     release.scale(2)
 
