@@ -32,6 +32,12 @@ Bytes without_timelines(const Bytes& leader_info) {
     return wire::encoded_info(info);
 }
 
+Bytes with_zero_secret(const Bytes& leader_info) {
+    auto info = wire::decode_leader_info(leader_info.view()).value();
+    info.secret = ClusterSecret{};
+    return wire::encoded_info(info);
+}
+
 bool asks_for(const QuorumPacket& packet, OpCode op) {
     const auto request = wire::decode_request(packet.data.view());
     return request && request->op == op;
@@ -107,8 +113,7 @@ void PacketTap::plant_in_sync(QuorumPacket packet, Bug bug, Passed& out) {
                 packet.zxid = moved(packet.zxid, -1);
             break;
         case Bug::kSecretNotSpread:
-            if (type == PacketType::kLeaderInfo)
-                packet.data = wire::encoded_info(wire::LeaderInfo{.secret = ClusterSecret{}});
+            if (type == PacketType::kLeaderInfo) packet.data = with_zero_secret(packet.data);
             break;
         case Bug::kTimelinesForgotten:
             if (type == PacketType::kLeaderInfo) packet.data = without_timelines(packet.data);
