@@ -48,8 +48,7 @@ Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions o
       options_(std::move(options)),
       store_(options_.open_store()->traits()),
       retention_(options_.bases, now),
-      position_(Position::read(files_, options_.position_file)),
-      log_at_(now) {
+      position_(Position::read(files_, options_.position_file)) {
     if (position_ && position_->destination != storage::crc32c(options_.destination)) position_.reset();
     if (position_) zxid_saved_ = position_->file.zxid;
     if (!store_.in_place) find_staged();
@@ -146,14 +145,17 @@ Result<void> Archiver::write_due_log(Instant now) {
     if (!own_) resume_after_crash(present);
     own_ = present;
     ZABD_TRY(check_position(present, now));
+    const auto before_start = [&](std::int64_t time_ms, Millis age_max) {
+        return now - std::clamp(Millis(log.to.time_ms - time_ms), Millis(0), age_max);
+    };
+    if (position_ && !log_at_) log_at_ = before_start(position_->file.time_ms, options_.idle_interval);
     // A log under the history's new id also shows that the files before it belong to this history.
     if (position_ && (position_->file.zxid != log.to.zxid || position_->history != log.lineage.id ||
-                      now - log_at_ >= options_.idle_interval)) {
+                      now - *log_at_ >= options_.idle_interval)) {
         ZABD_TRY(write_log(log, now));
     }
     const auto interval = options_.bases.base_interval;
-    if (position_ && !base_at_)
-        base_at_ = now - std::clamp(Millis(log.to.time_ms - position_->base_time_ms), Millis(0), interval);
+    if (position_ && !base_at_) base_at_ = before_start(position_->base_time_ms, interval);
     base_due_ = base_ || !position_ || now - *base_at_ >= interval;
     return {};
 }

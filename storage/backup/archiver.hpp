@@ -101,7 +101,7 @@ private:
     std::optional<Instant> base_at_;  // when the last base was stored
     std::optional<Name> last_base_;   // that this object has stored
     Instant base_checked_at_{};
-    Instant log_at_;
+    std::optional<Instant> log_at_;  // when the position last moved
     bool base_due_ = false;
     bool retention_due_ = true;
     /// Puts staged_base_ if there is one, and otherwise applies retention. Last, because its destructor waits.

@@ -364,6 +364,22 @@ TEST_CASE("a base that disappears is replaced", "[backup]") {
     run.check_restore(run.server.zxid());
 }
 
+TEST_CASE("an idle server makes a stale archive fresh as soon as it starts", "[backup]") {
+    ArchiveRun run(1);
+    run.faulty = false;
+    run.options.bases.base_interval = std::chrono::days(1);
+    {
+        backup::Archiver before(run.disk, run.server, run.options, run.server.now());
+        while (!run.server.at_end()) REQUIRE(run.step(before));
+        REQUIRE(run.step(before));
+    }
+    const auto logs = run.names_of(backup::Kind::kLog).size();
+    run.server.clock_error_ms = GENERATE(0, 600'000);  // how long it was down
+    backup::Archiver after(run.disk, run.server, run.options, run.server.now());
+    REQUIRE(after.archive_log(run.server.now()));
+    CHECK(run.names_of(backup::Kind::kLog).size() == logs + (run.server.clock_error_ms == 0 ? 0 : 1));
+}
+
 TEST_CASE("retention removes nothing if the store fails at any read", "[backup]") {
     ArchiveRun run(1);
     run.use_bucket();
