@@ -119,7 +119,7 @@ def test_a_member_is_started_empty(site):
 def test_a_copy_is_started_alone_and_its_fork_is_kept_out(site):
     member = site[3]
     member.type(f"systemctl stop zabd; cp -a {DATA} copy; rm copy/zabd/members; zabd --data-dir copy --port 2191 &\n"
-                f"trap 'kill $!; wait' EXIT; {STANDALONE} get /app/kept     # prints: precious")
+                f"trap 'kill $!; wait' EXIT; unset ZABD_TOKEN; {STANDALONE} at 0s get /app/kept   # prints: precious")
     site[1].type_until_it_works("zabctl set /app meanwhile")
     member.type(f"rm -r {DATA}/zabd; mv copy/zabd {DATA}; chown -R zabd {DATA}; systemctl start zabd")
     member.await_in_log("the history has forked")
@@ -314,7 +314,7 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
     for member in site.members:
         member.empty()
     site.each("systemctl start zabd")
-    site[3].await_in_log("db.autocreate=false")
+    site[3].await_in_log("its archive has earlier data")
     site[1].type("! zabctl --timeout 2s ls /")
 
     site.stop()
@@ -335,9 +335,7 @@ def recover_from(site, survivor):
     for member in site.members:
         if member is not survivor:
             member.empty()
-            member.type(f"sed -i /autocreate/s/false/true/ {CONFIGURATION}")
     site.start()
-    site.roll(f"sed -i /autocreate/s/true/false/ {CONFIGURATION}")
 
 
 def test_a_majority_is_lost(site):
