@@ -119,7 +119,8 @@ def test_a_member_is_started_empty(site):
 def test_a_copy_is_started_alone_and_its_fork_is_kept_out(site):
     member = site[3]
     member.type(f"systemctl stop zabd; cp -a {DATA} copy; rm copy/zabd/members; zabd --data-dir copy --port 2191 &\n"
-                f"trap 'kill $!; wait' EXIT; unset ZABD_TOKEN; {STANDALONE} at 0s get /app/kept   # prints: precious")
+                f"trap 'kill $!; wait' EXIT; {STANDALONE} ls /\n"
+                f"unset ZABD_TOKEN; {STANDALONE} at 0s get /app/kept     # prints: precious")
     site[1].type_until_it_works("zabctl set /app meanwhile")
     member.type(f"rm -r {DATA}/zabd; mv copy/zabd {DATA}; chown -R zabd {DATA}; systemctl start zabd")
     member.await_in_log("the history has forked")
