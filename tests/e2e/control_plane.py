@@ -187,7 +187,7 @@ class Kubernetes:
             if answer.status >= 300:
                 raise Refused(answer.status, f"{method} {path}: {text.decode()}")
             on_error.pop_all()
-            return text
+        return text
 
     def _set_status(self, path: str, status: dict[str, Any]) -> None:
         self._ask("PATCH", f"{path}/status", {"status": status}, "application/strategic-merge-patch+json")
