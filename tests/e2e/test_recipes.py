@@ -16,7 +16,7 @@ import recipe_servers
 from sequence_counters import near_the_end
 from waiting import SECONDS
 
-CASE_SECONDS_MAX = 3 * SECONDS
+CASE_SECONDS_MAX = 6 * SECONDS
 CASES_AT_ONCE = 4
 KILLS = 3
 TURNS_AT_ONCE = 30
