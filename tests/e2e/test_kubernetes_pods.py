@@ -150,3 +150,19 @@ def test_an_outdated_size_does_not_undo_a_newer_one(network: Network, tmp_path: 
     eventually(lambda: voters() == 3, ensemble.logs)
     network.names["zabd-size.default.svc.cluster.local"] = ["1.voters.invalid."]
     throughout(STALE_SECONDS + 8, lambda: voters() == 3, ensemble.logs)
+
+
+def test_a_pod_that_serves_is_ready_only_with_its_vote(network: Network, tmp_path: pathlib.Path) -> None:
+    need("helm")
+    ensemble = StatefulSet(network, tmp_path, manifests=pods.manifests(render({"config": {"skipACL": "yes"}})))
+    ensemble.create(*ensemble.numbers)
+    ensemble.await_ready(*ensemble.numbers)
+    first, last = ensemble.pods[0], ensemble.pods[2]
+    eventually(lambda: first.execute("zabctl", "get", "/zookeeper/wanted").returncode == 0, ensemble.logs)
+    [line] = [line for line in first.execute("zabctl", "config").stdout.splitlines() if line.startswith("server.3=")]
+    demotion = first.execute("zabctl", "reconfig", "--add", line.replace(":participant", ":observer"))
+    assert demotion.returncode == 0, demotion
+    eventually(lambda: last.serves() and not last.ready, ensemble.logs)
+    throughout(5, lambda: not last.ready, ensemble.logs)        # two probes
+    assert first.execute("zabctl", "delete", "/zookeeper/wanted").returncode == 0
+    ensemble.await_ready(*ensemble.numbers)
