@@ -296,11 +296,10 @@ TEST_CASE("claims lose nothing over bad connections", "[queue]") {
 void check_few_requests(QueueForm form, bool claims) {
     constexpr int kConsumers = 30;
     constexpr int kEntries = 150;
-    constexpr auto kLimit = 3 * kTimeMax;  // under the thread sanitizer, an ensemble manages a few claims a second
     const bool backlog = GENERATE(false, true);
     CAPTURE(backlog);
     const Site site;
-    const auto body = [&]() -> asio::awaitable<void> {
+    run([&]() -> asio::awaitable<void> {
         auto producer = co_await site.connect();
         std::vector<Client> clients;
         for (int i = 0; i < kConsumers; ++i) clients.push_back(co_await site.connect());
@@ -325,8 +324,7 @@ void check_few_requests(QueueForm form, bool claims) {
         std::uint64_t requests = 0;
         for (const auto& client : clients) requests += client.counters().requests;
         CHECK(requests / finished < 25);  // a race takes at least one of each consumer
-    };
-    run(body, kLimit);
+    });
 }
 
 TEST_CASE("to take an entry needs few requests, however many consumers wait or work", "[queue]") {

@@ -156,12 +156,15 @@ asio::awaitable<void> until_size(std::size_t size, Ask ask) {
     return eventually(ask, [size](const auto& answer) { return answer.size() == size; });
 }
 
+/// Only turns a hang into a failure. Under the thread sanitizer, the longest cases take a minute on an ensemble.
+inline constexpr Millis kCaseTimeMax = 3 * kTimeMax;
+
 /// Runs the io_context until it has nothing left to do; false after `limit`.
 bool run_out(asio::io_context& context, Millis limit);
 
 /// Runs a coroutine (an awaitable or a function that gives one) on an io_context of its own, and what it started.
 template <class Body>
-void run(Body body, Millis limit = kTimeMax) {
+void run(Body body, Millis limit = kCaseTimeMax) {
     asio::io_context context(1);
     bool ended = false;
     std::exception_ptr failure;
