@@ -1,6 +1,7 @@
 #include "programs/zabctl/watch/runs.hpp"
 
 #include "base/system/descriptor.hpp"
+#include "base/text.hpp"
 #include "ops/subtree/state_reader.hpp"
 #include "programs/zabctl/job/job.hpp"
 #include "programs/zabctl/job/job_signals.hpp"
