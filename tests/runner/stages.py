@@ -58,7 +58,8 @@ def build_of_release(command: str) -> Prepare:
 PREVIOUS = max((path.name for path in pathlib.Path(__file__).parents[1].glob("releases/[0-9]*")),
                key=lambda name: [int(number) for number in name.split(".")])
 REFUSED = "0.5.0"       # the last release that members refuse
-PREVIOUS_SERVERS = [build_of_release(f"CXX=clang++-19 tests/releases/build {one}") for one in (PREVIOUS, REFUSED)]
+PREVIOUS_SERVER, REFUSED_SERVER = (build_of_release(f"CXX=clang++-19 tests/releases/build {one}")
+                                   for one in (PREVIOUS, REFUSED))
 PREVIOUS_PACKAGE = [build_of_release(f"tests/releases/build --package {PREVIOUS}")]
 NOTHING = "build.ninja"     # as a target: only configures
 IO_THREADS = {"ZABD_TEST_IO_THREADS": "4"}
@@ -81,7 +82,7 @@ FULL = [
     stage("zookeeper", "beside ZooKeeper 3.8 and 3.9, their clients, ClickHouse, S3, nginx and Prometheus", "full",
           [Tests("zookeeper", "e2e-tests tests/bench/all", per_processor=3)]),
     stage("previous-release", f"upgrades, hot restarts and mixed ensembles with {PREVIOUS}", "full",
-          [*PREVIOUS_SERVERS, Tests("previous-release", per_processor=2)]),
+          [PREVIOUS_SERVER, REFUSED_SERVER, Tests("previous-release", per_processor=2)]),
     stage("library", "the build, and users' programs with the installed libraries; their reference", "full",
           [Tests("library"), Check("scripts/reference")]),
     stage("manual", "the manual's commands and procedures", "full", [Tests("manual")]),
@@ -113,7 +114,7 @@ LONG = [
     stage("sim", "thousands of fixed seeds, new seeds for 20 minutes, and the planted bugs of ensembles", "full",
           *divided(6, Tests("sim-long", "sim-tests")), [Check("tests/sim/same_histories asan")]),
     stage("e2e", "hundreds of rounds of faults; all corruptions, interruptions and procedures; clusters", "all",
-          *divided(23, Tests("e2e-long"))),
+          [PREVIOUS_SERVER], *divided(23, Tests("e2e-long"))),
     stage("io-threads", "the end-to-end tests of zabd alone with four I/O threads", "test",
           [Tests("e2e features", per_processor=4, environment=IO_THREADS)]),
     stage("busy", "usual and features beside busy loops, with stalls of 2 s", "test",
