@@ -6,11 +6,14 @@ import itertools
 import json
 import os
 import select
+import selectors
 import socket
+import time
 
 import pytest
 
 import harness
+import timings
 from admin import OPERATOR, admin_server
 from admin_ensemble import AdminEnsemble
 from bad_disks import hanging_syncs
@@ -21,6 +24,7 @@ from waiting import SECONDS, eventually
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
 CALLERS = 100
+QUEUED_SECONDS = 20     # how long a request may wait for room
 ANN, BOB = "127.0.0.2", "127.0.0.3"
 OPEN = ("POST", "sessions", None, {"timeout_ms": LONG_MS})
 
@@ -192,19 +196,30 @@ def test_addresses_that_wait_for_a_lock_leave_sessions_for_writes(tmp_path):
             assert server.http("POST", f"/api/v1/tree/n{number}", source=f"127.0.2.{number + 1}").status == 201
 
 
+@pytest.mark.timed
 def test_ten_thousand_ask_for_locks_at_once_and_all_wait(tmp_path):
+    """On a machine that needs more than QUEUED_SECONDS for them, the last ones are told to try again."""
     if allow_all_open_files() < 20_000:
         pytest.skip("needs 20,000 open files")
     server = admin_server(tmp_path, LONG_SESSIONS)
     server.use_limits("--nofile=20000")
-    sources = [f"127.0.1.{number // 50 + 1}" for number in range(10_000)]
-    with server:
+    with server, contextlib.ExitStack() as stack, selectors.DefaultSelector() as answered:
         holder = Owner(server)
         for number in range(100):
             holder.done(server, "POST", f"locks/n{number}")
-        with Crowd(server, sources) as crowd:
-            crowd.send([("POST", f"locks/n{n % 100}", secret, {"wait_ms": LONG_MS})
-                        for n, secret in enumerate(crowd.open_sessions())])
-            await_waiting(server, len(sources))
-            holder.done(server, "POST", "sessions/renew")
-            Owner(server).done(server, "PUT", "raw/other", b"x")
+        secrets = {}
+        for number in range(200):
+            crowd = stack.enter_context(Crowd(server, [f"127.0.1.{number + 1}"] * 50))
+            secrets[crowd] = crowd.open_sessions()
+            for connection in crowd.connections:
+                answered.register(connection, selectors.EVENT_READ)
+        locks, began = itertools.cycle(range(100)), time.monotonic()
+        for crowd, own in secrets.items():
+            crowd.send([("POST", f"locks/n{next(locks)}", secret, {"wait_ms": LONG_MS}) for secret in own])
+        eventually(lambda: waiting_count(server) + len(answered.select(0)) == 10_000, lambda: waiting_count(server))
+        seconds = time.monotonic() - began
+        timings.record("10,000 HTTP callers begin to wait for locks", seconds, at_most=QUEUED_SECONDS)
+        refusals = tally(answer_on(key.fileobj) for key, _ in answered.select(0))
+        assert not refusals or (seconds >= QUEUED_SECONDS and set(refusals) == {(503, "NotServing")}), refusals
+        holder.done(server, "POST", "sessions/renew")
+        Owner(server).done(server, "PUT", "raw/other", b"x")
