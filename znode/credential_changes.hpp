@@ -11,6 +11,7 @@
 #include "base/time.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/credentials.hpp"
+#include "znode/owner.hpp"
 
 #include <cstdint>
 #include <optional>
