@@ -1,5 +1,6 @@
 #include "net/tls/verified_peer.hpp"
 
+#include "net/tls/certificate.hpp"
 #include "net/tls/resumption.hpp"
 
 #include <sys/socket.h>

@@ -1,5 +1,6 @@
 #include "programs/zabctl/job/job_runner.hpp"
 
+#include "base/text.hpp"
 #include "recipes/within.hpp"
 
 #include <boost/asio/steady_timer.hpp>
