@@ -184,14 +184,18 @@ asio::awaitable<void> Connection::await_input() {
 }
 
 /// False: the connection has ended, or the parser has refused the request.
+///
+/// A new connection reads before the next one is accepted. Unread input protects it from eviction, so a burst of
+/// unfinished requests would leave no room for a complete one.
 asio::awaitable<bool> Connection::read_head() {
     begin_idling();
+    bool waits = has_answered_ || shared_->paused;
     while (parser_.state() == Parser::State::kHead) {
         if (phase_ == Phase::kIdle && parser_.has_begun()) {
             enter(Phase::kHead);
             transport_.expire_after(shared_->options.request_timeout);
         }
-        co_await await_input();
+        if (std::exchange(waits, true)) co_await await_input();
         const auto bytes = transport_.read_some();
         if (!bytes) co_return false;
         parser_.feed(*bytes);

@@ -6,6 +6,7 @@ import http.client
 import itertools
 import os
 import pathlib
+import signal
 import socket
 import ssl
 import subprocess
@@ -175,6 +176,28 @@ def test_idle_connections_do_not_crowd_out_health_checks(tmp_path, certificates,
         tls = context(certificates, None) if secure else None
         assert server.get("/readyz", context=tls)[0] == 200
         assert server.get("/commands/monitor", context=tls)[1]["zabd_http_connections"] < 200
+
+
+@pytest.mark.parametrize("sent", [b"", b"GET /liv", b"GET / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: a\r\n\r\n"])
+def test_nor_do_they_if_all_arrive_at_once(tmp_path, sent):
+    def connect(request):
+        link = stack.enter_context(socket.create_connection((server.host, server.admin_port), SECONDS))
+        link.sendall(request)
+        return link
+
+    server = admin_server(tmp_path)
+    server.use_limits("--nofile=256")
+    with server, contextlib.ExitStack() as stack:
+        checks = []
+        server.process.send_signal(signal.SIGSTOP)      # so they gather in the kernel's backlog
+        try:
+            for _ in range(40):
+                for _ in range(9):
+                    connect(sent)
+                checks.append(connect(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+        finally:
+            server.process.send_signal(signal.SIGCONT)
+        assert [answer_on(check).status for check in checks] == 40 * [200]
 
 
 @pytest.mark.parametrize("secure", [False, True])
