@@ -35,7 +35,7 @@ target_compile_definitions(zabd_client PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 
 if(zabd_SECURITY)
     find_package(OpenSSL 3 REQUIRED)
-    zabd_library(security net/tls/*.cpp net/sasl/*.cpp)
+    zabd_library(security net/tls/*.cpp net/sasl/*.cpp base/system/background_call.cpp)
     set(zabd_security_libraries OpenSSL::SSL sasl2 gssapi_krb5)
     target_link_libraries(zabd_security PRIVATE zabd_client ${zabd_security_libraries})
     target_link_libraries(zabd_client PRIVATE zabd_security)

@@ -70,6 +70,20 @@ def test_only_the_parent_s_own_things_are_built_tested_and_installed(parent: pat
     assert [path.name for path in parent.glob("installed/**/*") if path.is_file()] == ["libbase.a"]
 
 
+def test_with_tls_and_sasl_no_source_is_left_out(parent: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    """Only a long test links that. Here, each header that is included must have its source in a library."""
+    run("cmake", "-G", "Ninja", "-S", parent.parent, "-B", tmp_path, "-D", "zabd_SECURITY=ON")
+    files = set(tmp_path.glob("zabd/CMakeFiles/*.dir/Unity/*.cxx"))
+    unread = list(files)
+    while unread:
+        included = {ROOT / name for name in re.findall(r'^#include "(.*)"', unread.pop().read_text(), re.MULTILINE)}
+        unread += included - files
+        files |= included
+    sources = {path.with_suffix(".cpp") for path in files}
+    assert ROOT / "net/tls/endpoint.cpp" in files
+    assert {source for source in sources - files if source.exists()} == set()
+
+
 def test_headers_of_the_same_names_and_warnings_as_errors_do_no_harm(parent: pathlib.Path) -> None:
     """Of the library just one group of files, because a long test of the package builds all of it."""
     groups = parent.glob("zabd/CMakeFiles/zabd_client.dir/Unity/*.cxx")
