@@ -109,6 +109,7 @@ def test_a_lock_of_kazoos_moves_from_one_to_the_next(server, connect, base):
     await_lock(server, base, f"{base}/lock", [ids[1]], [ids[2]])
     clients[1].stop()  # its session ends with it
     await_lock(server, base, f"{base}/lock", [ids[2]], [])
+    eventually(lambda: locks[2].is_acquired)        # before kazoo knows it, release() does nothing
     locks[2].release()
     eventually(lambda: not locks_below(server, base))
 
