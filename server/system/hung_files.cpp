@@ -106,7 +106,7 @@ HangWatch::HangWatch(IsStuck is_stuck, std::chrono::seconds patience) {
     }
 }
 
-HangWatch::HangWatch() : HangWatch([](HungCalls) { return false; }, {}) {}
+HangWatch::HangWatch() : HangWatch([](HungCalls) { return stop_signal_is_pending(); }, kStopPatience) {}
 
 HangWatch HangWatch::of_command() {
     const auto is_stuck = [thread = std::this_thread::get_id()](HungCalls hung) {

@@ -24,7 +24,7 @@ namespace zabd::server {
 /// seconds, that thread ends it as in a crash, with the exit code 1.
 class HangWatch {
 public:
-    /// Only logs.
+    /// For a start: it is stuck if a signal to stop has no effect, as after a pause of the process.
     HangWatch();
     /// For a command that must answer: it is stuck if a call of the present thread hangs.
     [[nodiscard]] static HangWatch of_command();

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 
@@ -122,12 +123,15 @@ def test_sigterm_ends_a_server_whose_disk_hangs_and_no_acknowledged_write_is_los
         link.result(Op.EXISTS, wire.path_and_watch("/a"))
 
 
-def test_sigterm_ends_a_start_that_hangs_in_the_kernel(tmp_path):
+@pytest.mark.parametrize("before", [(), (signal.SIGSTOP, signal.SIGCONT)], ids=["at_once", "after_a_pause"])
+def test_sigterm_ends_a_start_that_hangs_in_the_kernel(before, tmp_path):
     disk = tmp_path / "disk"
     command = [*on_dead_mount(disk), harness.zabd_binary()]
     server = harness.Server(tmp_path / "server", command, {"dataDir": disk / "zk"})
     server.launch()
     server.await_in_log(f"{disk}.* hangs")
+    for number in before:
+        server.process.send_signal(number)
     assert server.stop() != 0
 
 
