@@ -10,11 +10,9 @@ that run and are not paused are `awake`. Every wait has a deadline and fails wit
 """
 
 import contextlib
-import os
 import pathlib
 import re
 import shutil
-import signal
 from typing import Any
 
 import harness
@@ -113,14 +111,11 @@ class Ensemble:
         return self[number].stop()
 
     def pause(self, number):
-        """As if cut off: its connections stay, nothing moves, not even the threads that the signal reaches late."""
-        process = self[number].process
-        process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        self[number].pause()
         self._paused.add(number)
 
     def resume(self, number):
-        self[number].process.send_signal(signal.SIGCONT)
+        self[number].resume()
         self._paused.discard(number)
 
     def wipe(self, number):

@@ -167,6 +167,14 @@ class Server:
         _running.discard(self)
         return code
 
+    def pause(self):
+        """As if cut off: its connections stay, nothing moves, not even the threads that the signal reaches late."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)
+
     def kill(self):
         """Ends the process as a power cut would end it. No harm if it does not run."""
         if self.process is not None:

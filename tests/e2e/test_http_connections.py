@@ -6,7 +6,6 @@ import http.client
 import itertools
 import os
 import pathlib
-import signal
 import socket
 import ssl
 import subprocess
@@ -189,14 +188,14 @@ def test_nor_do_they_if_all_arrive_at_once(tmp_path, sent):
     server.use_limits("--nofile=256")
     with server, contextlib.ExitStack() as stack:
         checks = []
-        server.process.send_signal(signal.SIGSTOP)      # so they gather in the kernel's backlog
+        server.pause()      # so they gather in the kernel's backlog
         try:
             for _ in range(40):
                 for _ in range(9):
                     connect(sent)
                 checks.append(connect(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n"))
         finally:
-            server.process.send_signal(signal.SIGCONT)
+            server.resume()
         assert [answer_on(check).status for check in checks] == 40 * [200]
 
 

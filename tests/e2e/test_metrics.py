@@ -3,11 +3,9 @@ them, and it moves with the work that is done."""
 
 import json
 import math
-import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import time
 
@@ -147,12 +145,11 @@ def test_history_has_a_row_for_each_second(server):
 def test_seconds_in_which_the_server_stood_still_are_null(tmp_path):
     with admin.admin_server(tmp_path) as server:
         server.await_answer("/api/v1/history", lambda history: history["rows"])
-        server.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, server.pid, os.WSTOPPED | os.WNOWAIT)
+        server.pause()
         stopped = math.ceil(time.time())
         time.sleep(3.5)
         resumed = math.floor(time.time())
-        server.process.send_signal(signal.SIGCONT)
+        server.resume()
         gap = [None] * len(server.get("/api/v1/history")[1]["columns"])
         history = server.await_answer("/api/v1/history", lambda history:
                                       history["from_ms"] // 1000 + len(history["rows"]) > resumed)

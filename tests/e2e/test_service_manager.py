@@ -61,12 +61,12 @@ def test_the_watchdog_hears_of_a_live_process_alone(manager: Manager, tmp_path: 
         for _ in range(5):
             manager.hear("WATCHDOG")
         with pytest.raises(TimeoutError):
-            server.process.send_signal(signal.SIGSTOP)
+            server.pause()
             manager._socket.settimeout(1)
             while True:
                 manager.hear("WATCHDOG")
         manager._socket.settimeout(SECONDS)
-        server.process.send_signal(signal.SIGCONT)
+        server.resume()
         manager.hear("WATCHDOG")
 
 

@@ -657,12 +657,11 @@ def test_a_server_that_does_not_answer_is_a_timeout(server_kind, only_zabd, ask,
         shell.stdin.write(b"ls /\n")
         shell.stdin.flush()
         assert shell.stdout.readline() == b"[zookeeper]\n"
-        stopped.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, stopped.pid, os.WSTOPPED | os.WNOWAIT)     # the signal reaches some threads late
+        stopped.pause()
         shell.stdin.write(b"create /x\n")
         shell.stdin.close()
         assert shell.wait(SECONDS) == TIMEOUT
-        stopped.process.send_signal(signal.SIGCONT)
+        stopped.resume()
 
 
 @pytest.mark.parametrize("servers", ["{dead}, {live}", " {live} ", "{dead},,{live},", "{dead} ,\t{live} {base}"])
