@@ -106,12 +106,19 @@ def test_status_works_if_a_server_takes_one_connection_at_a_time(stack, refused)
     assert json.loads(zabctl.communicate(timeout=SECONDS)[0])[0]["leader"] == 1
 
 
+def granted_session(port):
+    """None if the client has given this connection up, as it does when the machine stalls for 2 s."""
+    stream, link = port.accept()
+    if stream.peek(1):
+        read_frame(stream)
+        link.sendall(wire.frame(struct.pack(">iiq", 0, 1000 * SECONDS, 1) + wire.buffer(bytes(16))))
+    return stream if stream.peek(1) else None
+
+
 def test_all_identities_are_sent_before_the_first_is_answered(stack):
     port = Port(stack)
     start(stack, port.address, "--auth", "digest:a:1", "--auth", "digest:b:2", "get", "/")
-    stream, link = port.accept()
-    read_frame(stream)
-    link.sendall(wire.frame(struct.pack(">iiq", 0, 1000 * SECONDS, 1) + wire.buffer(bytes(16))))
+    stream = eventually(lambda: granted_session(port))
     assert [read_frame(stream)[-3:] for _ in range(2)] == [b"a:1", b"b:2"]
 
 
