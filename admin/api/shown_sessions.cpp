@@ -95,11 +95,10 @@ std::optional<znode::Ephemerals::Key> add_shown_ephemerals(const core::Inspector
     return next && request.is_for(next->first) ? next : std::nullopt;
 }
 
-template <class Cursor, class Found>
-boost::asio::awaitable<void> add_in_slices(server::Queries& queries,
-                                           std::optional<Cursor> (*add)(const core::Inspector&,
-                                                                        const ShownClientsRequest&, Cursor, Found&),
-                                           const ShownClientsRequest& request, Cursor first, Found& found) {
+/// With `add` as a function pointer in the coroutine's frame, g++ 14 crashes.
+template <auto add, class Cursor, class Found>
+boost::asio::awaitable<void> add_in_slices(server::Queries& queries, const ShownClientsRequest& request, Cursor first,
+                                           Found& found) {
     std::optional next = first;
     const auto slice = [&](server::QueryContext& context) {
         next = add(context.core().inspect(), request, *next, found);
@@ -111,8 +110,8 @@ boost::asio::awaitable<ShownClientsRequest::Answer> answer_shown_clients(server:
                                                                          ShownClientsRequest request) {
     ShownClients found;
     const core::WatchCursor first_watch;
-    co_await add_in_slices(queries, add_shown_watches, request, first_watch, found);
-    if (request.own_tenants_only) co_await add_in_slices(queries, add_teammates, request, SessionId{INT64_MIN}, found);
+    co_await add_in_slices<add_shown_watches>(queries, request, first_watch, found);
+    if (request.own_tenants_only) co_await add_in_slices<add_teammates>(queries, request, SessionId{INT64_MIN}, found);
 
     ShownClientsRequest::Answer answer;
     answer.reserve(found.size());
@@ -136,7 +135,7 @@ boost::asio::awaitable<ShownSessions> find_shown_sessions(Services& services, co
         }
     }
     const auto first = only == SessionId::kNone ? core::kFirstEphemeral : znode::Ephemerals::Key{only, NodeId{}};
-    co_await add_in_slices(services.queries, add_shown_ephemerals, request, first, found);
+    co_await add_in_slices<add_shown_ephemerals>(services.queries, request, first, found);
     co_return found;
 }
 
