@@ -287,7 +287,7 @@ TEST_CASE("evidence of earlier data at one voter keeps all from founding an ense
     node.election.begin(node.now, {.zxid = std::nullopt, .earlier_data = here ? "See zabd.old." : ""}, node.out);
     CHECK(node.received()->notification.zabd->earlier_data == here);
     node.hear(kTwo, {PeerState::kLooking, 2, -1, 1, 0, 2, "", {{.earlier_data = !here}}});
-    node.hear(kThree, {PeerState::kLooking, 3, -1, 1, 0, 2, "", {{}}});
+    node.hear(kThree, {PeerState::kLooking, 3, -1, 1, 0, 2, "", wire::NotificationExtension{}});
     node.wait(Millis(1000));
     CHECK_FALSE(node.election.forms_new());
     const auto why = node.election.why_no_leader(node.now);
