@@ -8,6 +8,7 @@ from kazoo.client import KazooClient
 
 import namespaces
 from manual import block
+from networks import own_network
 from test_init import crl_command
 from test_tenant_setup import JOIN, as_client, booted, machine  # noqa: F401
 from waiting import SECONDS, eventually
@@ -140,7 +141,7 @@ def test_an_operator_cannot_make_itself_the_super_user(member):
 
 @contextlib.contextmanager
 def three_machines(directory):
-    with namespaces.namespace(), contextlib.ExitStack() as stack:
+    with own_network(), contextlib.ExitStack() as stack:
         namespaces.ip("link", "add", "bridge", "up", "type", "bridge")
         namespaces.ip("address", "add", f"{SUBNET}.254/24", "dev", "bridge")
         machines = {f"{SUBNET}.{number}": stack.enter_context(booted(directory / str(number))) for number in (1, 2, 3)}
