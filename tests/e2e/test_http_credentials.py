@@ -278,13 +278,13 @@ def test_what_a_certificate_has_open_ends_with_it(leader, follower, certificates
     issued, port = certificates.authority.issue("leaked"), team_port(follower)
     key = subprocess.check_output(["openssl", "pkey", "-in", issued.key, "-pubout", "-outform", "DER"])
     tls = secured.context(certificates, issued)
+    tls.options |= ssl.OP_IGNORE_UNEXPECTED_EOF     # or OpenSSL discards the ticket of a connection that was cut
     with sent(port, "whoami", {}, tls=tls) as idle, all_kinds_of_waits(follower, port, {}, tls) as check:
         assert answer_of(idle).status == 200
         ticket = idle.sock.session
         Credential(leader, key, kind="certificate", name="CN=leaked", revoked=now_ms())
         check("CertificateRevoked")
-        with contextlib.suppress(ssl.SSLEOFError):
-            assert idle.sock.recv(1) == b""
+        assert idle.sock.recv(1) == b""
 
     resumed = http.client.HTTPConnection(harness.HOST, port)
     resumed.sock = tls.wrap_socket(socket.create_connection((harness.HOST, port), SECONDS), server_hostname="localhost",

@@ -57,6 +57,7 @@ def dial(port, tls, ticket=None):
 
 def verdict(port, tls, ticket=None):
     """In TLS 1.3 it follows the handshake. So this hangs up, and reads to the end."""
+    tls.options |= ssl.OP_IGNORE_UNEXPECTED_EOF     # or OpenSSL writes an alert after the hang-up
     try:
         with dial(port, tls, ticket) as link:
             with contextlib.suppress(OSError):
