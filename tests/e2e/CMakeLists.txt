@@ -106,7 +106,8 @@ endif()
 set_tests_properties(e2e/released_programs-full PROPERTIES LABELS library)
 set_tests_properties(e2e/procedures PROPERTIES LABELS "features;manual")
 set_tests_properties(e2e/kubernetes_upgrades e2e/kubernetes_scaling e2e/kubernetes_max_unavailable e2e/migration_guide
-    e2e/bucket_sweeps e2e/bucket_sweeps-full PROPERTIES TIMEOUT 2400)
+    e2e/backup_stores e2e/bucket_kinds e2e/bucket_sweeps e2e/bucket_sweeps-full e2e/installed_headers
+    PROPERTIES TIMEOUT 2400)
 
 # --- Files that run again, with other options ---------------------------------------------------------------------------
 
